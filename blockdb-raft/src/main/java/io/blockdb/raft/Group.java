@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
-import org.apache.ratis.protocol.Message;
+import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
@@ -134,26 +134,31 @@ final class Group {
 
     /** Submits a proposal. The future never fails. */
     CompletableFuture<Submitted> submit(byte[] proposal) {
-        LedgerStateMachine.BEGUN.set(false);
+        RaftServer.Division division = division();
+        if (division == null) {
+            return CompletableFuture.completedFuture(Submitted.NOT_APPENDED);
+        }
+        Submission submission = new Submission(proposal);
         CompletableFuture<RaftClientReply> reply;
         try {
-            reply = server().submitClientRequestAsync(RaftClientRequest.newBuilder()
+            // The server would hand the request to another thread and wait for it.
+            reply = ((RaftClientAsynchronousProtocol) division).submitClientRequestAsync(RaftClientRequest.newBuilder()
                     .setClientId(client)
                     .setServerId(server().getId())
-                    .setGroupId(require())
+                    .setGroupId(division.getMemberId().getGroupId())
                     .setCallId(calls.incrementAndGet())
-                    .setMessage(Message.valueOf(UnsafeByteOperations.unsafeWrap(proposal)))
+                    .setMessage(submission)
                     .setType(RaftClientRequest.writeRequestType())
                     .build());
         } catch (IOException e) {
             reply = CompletableFuture.failedFuture(e);
         }
-        boolean begun = LedgerStateMachine.BEGUN.get();
+        
         return reply.handle((answer, failure) -> {
             if (failure == null && answer.isSuccess()) {
                 return Submitted.COMMITTED;
             }
-            return begun ? Submitted.UNKNOWN : Submitted.NOT_APPENDED;
+            return submission.isTaken() ? Submitted.UNKNOWN : Submitted.NOT_APPENDED;
         });
     }
 

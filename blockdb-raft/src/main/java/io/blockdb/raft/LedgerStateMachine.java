@@ -96,8 +96,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         AppliedPoint catchUp(String leaderAddress) throws IOException;
     }
 
-    /** Whether the request that this thread submits has got as far as {@link #startTransaction}. */
-    static final ThreadLocal<Boolean> BEGUN = ThreadLocal.withInitial(() -> false);
+    
 
     private final Engine engine;
     private final Clock clock;
@@ -247,8 +246,7 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** On the leader, before the entry is appended: adds the leader's time and newest block. */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
-        BEGUN.set(true);
-        byte[] proposal = request.getMessage().getContent().toByteArray();
+        byte[] proposal = ((Submission) request.getMessage()).take();
         LedgerPoint head = engine.head();
         ProposalHead.complete(
                 proposal, clock.micros(), head == null ? 0 : head.blocks(), head == null ? Hash.ZERO : head.lastHash());

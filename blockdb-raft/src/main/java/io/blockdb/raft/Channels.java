@@ -1,6 +1,9 @@
 package io.blockdb.raft;
 
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import java.util.Map;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
@@ -19,7 +22,10 @@ final class Channels implements AutoCloseable {
     private static final int WINDOW = 4 << 20;
 
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final Map<LineKey, Line> lines = new ConcurrentHashMap<>();
     private final @Nullable SslContext tls;
+
+    private record LineKey(String address, MethodDescriptor<byte[], byte[]> method) {}
 
     /** @param tls null: connections are not encrypted */
     Channels(@Nullable GrpcTlsConfig tls) {
@@ -27,17 +33,31 @@ final class Channels implements AutoCloseable {
     }
 
     Channel to(String address) {
-        return channels.computeIfAbsent(address, this::open);
+        ManagedChannel channel = channels.computeIfAbsent(address, this::open);
+        if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            // By itself it would wait for up to two minutes, also for a member that has just returned.
+            channel.resetConnectBackoff();
+        }
+        return channel;
     }
 
-    /**
-     * As {@link #to}, for a member that may have just returned. After failures, a connection waits for longer and longer before it
-     * tries again; this makes it try at once.
-     */
-    Channel toReturned(String address) {
-        ManagedChannel channel = channels.computeIfAbsent(address, this::open);
-        channel.resetConnectBackoff();
-        return channel;
+    /** The open line to a member for one kind of request. */
+    Line line(String address, MethodDescriptor<byte[], byte[]> method) {
+        LineKey key = new LineKey(address, method);
+        Line line = lines.get(key);
+        if (line != null && line.isUsable()) {
+            return line;
+        }
+        if (line != null && lines.remove(key, line)) {
+            line.close();
+        }
+        // A call inherits the context of its thread, and would end with the request that this thread answers.
+        Context before = Context.ROOT.attach();
+        try {
+            return lines.computeIfAbsent(key, unused -> new Line(to(address), method));
+        } finally {
+            Context.ROOT.detach(before);
+        }
     }
 
     private ManagedChannel open(String address) {

@@ -1,11 +1,17 @@
 package io.blockdb.raft;
 
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
+import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
@@ -14,11 +20,13 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis over gRPC with four changes:
+ * Ratis over gRPC with these changes:
  *
  * <ul>
- *   <li>The leader announces a commit to its followers at once. Ratis itself does so with the next entry or heartbeat, and a client of
- *       a follower would wait for that.
+ *   <li>The leader announces a commit at once while followers have clients, and otherwise within about 20 ms. Ratis itself does so
+ *       with the next entry or heartbeat, and a client of a follower would wait for that.
+ *   <li>The thread that sends to a follower misses no new entry. In Ratis it misses one that comes just before it sleeps.
+ *   <li>A follower that fetches blocks is asked now and then whether it is done. Ratis itself asks without a pause.
  *   <li>The time between heartbeats can be set.
  *   <li>A follower that lost entries after it had confirmed them gets them again. Ratis itself sends what follows the confirmed ones,
  *       and the follower refuses that again and again.
@@ -37,19 +45,75 @@ public final class CommitPushRpc implements RpcType {
         return new GrpcFactory(parameters) {
             @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-                return new Appender(server, state, follower);
+                return new Appender(server, state, follower, parameters.getNonNull(Demand.KEY, Demand.class));
             }
         };
     }
 
+    /** Whether clients of followers wait for commits. Announcing each commit doubles the number of messages. */
+    static final class Demand {
+
+        private static final String KEY = "blockdb.demand";
+        private static final long LASTS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+        private volatile long notedAt = System.nanoTime();
+
+        /** A follower has asked for a write or a read. */
+        void note() {
+            notedAt = System.nanoTime();
+        }
+
+        private boolean exists() {
+            return System.nanoTime() - notedAt < LASTS_NANOS;
+        }
+
+        /** Parameters for a server of Ratis that follows this demand. */
+        Parameters asParameters() {
+            Parameters parameters = new Parameters();
+            parameters.put(KEY, this, Demand.class);
+            return parameters;
+        }
+    }
+
+    /** A signal that is kept until the thread waits. */
+    private static final class KeptSignal extends AwaitForSignal {
+
+        private final BlockingQueue<Boolean> signals = new ArrayBlockingQueue<>(1);
+
+        KeptSignal() {
+            super("appender");
+        }
+
+        @Override
+        public boolean await(long time, TimeUnit unit) throws InterruptedException {
+            return signals.poll(time, unit) != null;
+        }
+
+        @Override
+        public void signal() {
+            signals.offer(true);
+        }
+    }
+
     private static final class Appender extends GrpcLogAppender {
+
+        private static final long ANNOUNCE_MILLIS = 20;
+        private static final long FETCHING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+        private final KeptSignal signal = new KeptSignal();
+        private final Demand demand;
+
+        /** Whether the follower was last asked to fetch blocks. Only the sending thread uses it. */
+        private boolean fetching;
+
         private final long heartbeatMillis;
 
         /** The newest commit that was announced to the follower. */
         private volatile long announced = -1;
 
-        Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
+        Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower, Demand demand) {
             super(server, state, follower);
+            this.demand = demand;
             heartbeatMillis =
                     Long.parseLong(server.getRaftServer().getProperties().get(RaftSettings.HEARTBEAT));
         }
@@ -58,10 +122,40 @@ public final class CommitPushRpc implements RpcType {
         private boolean owesCommit() {
             long committed = getRaftLog().getLastCommittedIndex();
             return committed > announced
+ && (demand.exists() || getFollower().getLastRpcSendTime().elapsedTimeMs() >= ANNOUNCE_MILLIS)
                     && committed > getFollower().getCommitIndex()
                     && getFollower().getMatchIndex() >= committed
                     && !hasPendingDataRequests()
                     && !hasAppendEntries();
+        }
+
+        @Override
+        public AwaitForSignal getEventAwaitForSignal() {
+            return signal;
+        }
+
+        /** Ratis calls this several times for each entry. Waking the thread each time would cost more than sending. */
+        @Override
+        public void notifyLogAppender() {
+            if (!hasPendingDataRequests() && isRunning() && shouldSendAppendEntries()) {
+                signal.signal();
+            }
+        }
+
+        @Override
+        public long getWaitTimeMs() {
+            long wait = super.getWaitTimeMs();
+            return announced < getFollower().getNextIndex() - 1 ? Math.min(wait, ANNOUNCE_MILLIS) : wait;
+        }
+
+        @Override
+        public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
+            TermIndex first = super.shouldNotifyToInstallSnapshot();
+            if (first != null && fetching) {
+                LockSupport.parkNanos(FETCHING_NANOS);
+            }
+            fetching = first != null;
+            return first;
         }
 
         @Override

@@ -53,7 +53,7 @@ final class Entrance {
     private final Group group;
     private final Channels channels;
     private final Membership membership;
-    private final Proposer proposer;
+    private final CurrentReads reads;
     private final Executor workers;
     private final Supplier<Engine> engine;
     private final Founder founder;
@@ -84,7 +84,7 @@ final class Entrance {
             Group group,
             Channels channels,
             Membership membership,
-            Proposer proposer,
+            CurrentReads reads,
             Executor workers,
             Supplier<Engine> engine,
             Founder founder) {
@@ -96,7 +96,7 @@ final class Entrance {
         this.group = group;
         this.channels = channels;
         this.membership = membership;
-        this.proposer = proposer;
+        this.reads = reads;
         this.workers = workers;
         this.engine = engine;
         this.founder = founder;
@@ -178,7 +178,7 @@ final class Entrance {
             askToBeAdded("");
         }
         waitingFor = group.leader() == null ? "waiting for a leader" : BEHIND;
-        proposer.awaitCurrent().get(JOIN_MILLIS, TimeUnit.MILLISECONDS);
+        reads.awaitCurrent().get(JOIN_MILLIS, TimeUnit.MILLISECONDS);
         Files.deleteIfExists(removed);
         invitation = null;
         leaderSeen = System.nanoTime();

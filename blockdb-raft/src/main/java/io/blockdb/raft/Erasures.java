@@ -115,7 +115,7 @@ final class Erasures {
                 state = group.isSelf(peer)
                         ? state(asked)
                         : MemberService.erased(
-                                channels.toReturned(peer.getAddress()),
+                                channels.to(peer.getAddress()),
                                 peer.getAddress(),
                                 asked.encode(),
                                 ANSWER_MILLIS)[0];

@@ -132,11 +132,11 @@ final class Group {
                         .toList();
     }
 
-    /** Submits a proposal. The future never fails. */
-    CompletableFuture<Submitted> submit(byte[] proposal) {
+    /** Appends a proposal to the log, if this member leads. */
+    Submitted submit(byte[] proposal) {
         RaftServer.Division division = division();
         if (division == null) {
-            return CompletableFuture.completedFuture(Submitted.NOT_APPENDED);
+            return Submitted.NOT_APPENDED;
         }
         Submission submission = new Submission(proposal);
         CompletableFuture<RaftClientReply> reply;
@@ -154,12 +154,7 @@ final class Group {
             reply = CompletableFuture.failedFuture(e);
         }
         
-        return reply.handle((answer, failure) -> {
-            if (failure == null && answer.isSuccess()) {
-                return Submitted.COMMITTED;
-            }
-            return submission.isTaken() ? Submitted.UNKNOWN : Submitted.NOT_APPENDED;
-        });
+        return reply.isDone() && !submission.isTaken() ? Submitted.NOT_APPENDED : Submitted.UNKNOWN;
     }
 
     /** Creates a group of this process alone. */

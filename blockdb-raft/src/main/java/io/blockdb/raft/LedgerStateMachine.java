@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import java.util.concurrent.atomic.AtomicLong;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.CorruptionException;
@@ -69,6 +70,9 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** The leader stops proposing while all that is under way still fits. */
     private static final long ROOM_BYTES = 64L << 20;
 
+    /** A proposal up to this size is read sooner than another thread wakes up. */
+    private static final int SMALL_BYTES = 8 << 10;
+
     /** Pause before an entry that could not be applied is tried again. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -77,8 +81,10 @@ final class LedgerStateMachine extends BaseStateMachine {
         /** A proposal was applied; null: it was void, because it was made for another term. */
         void applied(ProposalHead proposal, @Nullable Applied applied);
 
-        /** An entry of this term was applied. No entry of an earlier term follows. */
-        void reached(long term);
+        /** The log was applied up to an entry. No entry of an earlier term follows. */
+        void reached(long term, long index);
+
+        
 
         /** The last of this member's first {@code blocks} blocks differs from the leader's. */
         void differs(long blocks);
@@ -109,6 +115,8 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     private volatile @Nullable RaftGroupId group;
     private volatile @Nullable SnapshotInfo snapshot;
+
+    private final AtomicLong bytesSinceSnapshot = new AtomicLong();
 
     /** The members that were logged last. */
     private volatile String members = "";
@@ -224,13 +232,14 @@ final class LedgerStateMachine extends BaseStateMachine {
     // ---- Proposals
 
     /** A proposal that is read and hashed while it is on its way to a majority. */
-    private static final class Decoded {
+    private final class Decoded {
         final ProposalHead head;
         final CompletableFuture<List<Batch>> batches;
 
-        Decoded(byte[] bytes, Executor decoders) throws IOException {
+        Decoded(byte[] bytes) throws IOException {
             ByteReader in = new ByteReader("Raft log", 0, bytes, 0, bytes.length);
             head = ProposalHead.read(in);
+            
             batches = CompletableFuture.supplyAsync(
                     () -> {
                         try {
@@ -239,7 +248,7 @@ final class LedgerStateMachine extends BaseStateMachine {
                             throw new UncheckedIOException(e);
                         }
                     },
-                    decoders);
+ bytes.length <= SMALL_BYTES ? Runnable::run : decoders);
         }
     }
 
@@ -254,7 +263,7 @@ final class LedgerStateMachine extends BaseStateMachine {
                 .setStateMachine(this)
                 .setClientRequest(request)
                 .setLogData(UnsafeByteOperations.unsafeWrap(proposal))
-                .setStateMachineContext(new Decoded(proposal, decoders))
+                .setStateMachineContext(new Decoded(proposal))
                 .build();
     }
 
@@ -271,7 +280,7 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     private Object decoded(LogEntryProto entry) {
         try {
-            return new Decoded(entry.getStateMachineLogEntry().getLogData().toByteArray(), decoders);
+            return new Decoded(entry.getStateMachineLogEntry().getLogData().toByteArray());
         } catch (IOException e) {
             return e;
         }
@@ -299,7 +308,8 @@ final class LedgerStateMachine extends BaseStateMachine {
             throw new IllegalStateException("entry " + entry.getIndex() + " cannot be applied", e);
         }
         listener.applied(head, done);
-        listener.reached(entry.getTerm());
+        bytesSinceSnapshot.addAndGet(entry.getStateMachineLogEntry().getLogData().size());
+        listener.reached(entry.getTerm(), entry.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
@@ -390,7 +400,7 @@ final class LedgerStateMachine extends BaseStateMachine {
             super.notifyTermIndexUpdated(term, index);
             reached(term, index);
         }
-        listener.reached(term);
+        listener.reached(term, index);
     }
 
     @Override
@@ -441,6 +451,11 @@ final class LedgerStateMachine extends BaseStateMachine {
         return erased;
     }
 
+    /** Size of the proposals that were applied since the log was last purged. */
+    long bytesSinceSnapshot() {
+        return bytesSinceSnapshot.get();
+    }
+
     @Override
     public long takeSnapshot() throws IOException {
         AppliedPoint point = applied();
@@ -450,6 +465,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         engine.sync();
         point.write(directory, group());
         snapshot = new Snapshot(TermIndex.valueOf(point.term(), point.index()));
+        bytesSinceSnapshot.set(0);
         return point.index();
     }
 

@@ -22,9 +22,10 @@ import org.slf4j.LoggerFactory;
 final class LogPurge {
     private static final Logger LOG = LoggerFactory.getLogger(LogPurge.class);
 
-    /** The log is purged after this number of entries, or after this time if there are any. */
+    /** The log is purged after this number of entries or bytes, or after this time if there are any. */
     private static final long ENTRIES = 50_000;
 
+    private static final long BYTES = 256L << 20;
     private static final long SECONDS = 600;
 
     /** How long the leader keeps an erased value for members that have not copied the log behind it yet. */
@@ -52,12 +53,12 @@ final class LogPurge {
     void upkeep() {
         LedgerStateMachine machine = stateMachine.get();
         AppliedPoint point = machine == null ? null : machine.applied();
-        if (point == null) {
+        if (machine == null || point == null) {
             return;
         }
         long entries = point.index() - purgedIndex;
         long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - purgedAt);
-        if (entries >= ENTRIES || (entries > 0 && seconds >= SECONDS)) {
+        if (entries >= ENTRIES || machine.bytesSinceSnapshot() >= BYTES || (entries > 0 && seconds >= SECONDS)) {
             purgedIndex = point.index();
             purgedAt = System.nanoTime();
             start(group::compactLog);
@@ -123,7 +124,7 @@ final class LogPurge {
         }
         OpenLogFile.close(division.getRaftLog(), erased.index());
         // Appends an entry, so that the log does not become empty.
-        proposer.awaitCurrent().join();
+        proposer.proposeNothing().join();
         AppliedPoint reached = machine.applied();
         if (reached != null && othersReach(reached.index())) {
             group.compactLog();

@@ -6,6 +6,7 @@ import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Hash;
 import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -40,10 +41,11 @@ final class MemberService {
     static final String NAME = "blockdb.Member";
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberService.class);
-    private static final long FULL_WAIT_NANOS = 50_000;
+    private static final long FULL_WAIT_NANOS = 1_000_000;
 
     private static final MethodDescriptor<byte[], byte[]> INFO = method("Info", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> PROPOSE = method("Propose", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> PROPOSE = method("Propose", MethodType.BIDI_STREAMING);
+    private static final MethodDescriptor<byte[], byte[]> LOG_STATE = method("LogState", MethodType.BIDI_STREAMING);
     private static final MethodDescriptor<byte[], byte[]> CHANGE = method("Change", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> INVITE = method("Invite", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> DISMISS = method("Dismiss", MethodType.UNARY);
@@ -75,7 +77,12 @@ final class MemberService {
         @Override
         public byte[] parse(InputStream stream) {
             try {
-                return stream.readAllBytes();
+                if (!(stream instanceof KnownLength)) {
+                    return stream.readAllBytes();
+                }
+                byte[] bytes = new byte[stream.available()];
+                new DataInputStream(stream).readFully(bytes);
+                return bytes;
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -103,7 +110,9 @@ final class MemberService {
         MemberInfo info() throws IOException;
 
         /** Submits a proposal to Raft, if this member leads. */
-        CompletableFuture<Submitted> propose(byte[] proposal);
+        Submitted propose(byte[] proposal);
+
+        LogState logState();
 
         /** Adds or removes a member, if this member leads; returns when the change is committed. */
         void change(MembershipChange change) throws IOException;
@@ -140,9 +149,8 @@ final class MemberService {
     enum Submitted {
         /** It was not appended to the log, and never will be. */
         NOT_APPENDED,
-        /** It is committed. */
-        COMMITTED,
-        /** It may be in the log. */
+        
+        /** It may be in the log. The proposer learns its outcome when it applies the log. */
         UNKNOWN,
         /** It was not appended, because the leader's disk is nearly full. */
         DISK_FULL
@@ -159,14 +167,8 @@ final class MemberService {
     static ServerServiceDefinition define(Handler handler, Executor workers) {
         return ServerServiceDefinition.builder(NAME)
                 .addMethod(INFO, unary(workers, request -> handler.info().encode()))
-                .addMethod(
-                        PROPOSE,
-                        ServerCalls.asyncUnaryCall((request, answer) -> handler.propose(request)
-                                .exceptionally(failure -> Submitted.UNKNOWN)
-                                .thenAccept(submitted -> {
-                                    answer.onNext(submitted.name().getBytes(UTF_8));
-                                    answer.onCompleted();
-                                })))
+                .addMethod(PROPOSE, Line.answering(request -> handler.propose(request).name().getBytes(UTF_8)))
+                .addMethod(LOG_STATE, Line.answering(request -> handler.logState().encode()))
                 .addMethod(CHANGE, unary(workers, request -> {
                     handler.change(MembershipChange.decode(request));
                     return new byte[0];
@@ -348,21 +350,21 @@ final class MemberService {
     }
 
     /** Hands a proposal to the leader. Fails if the connection breaks: then nothing is known. */
-    static CompletableFuture<Submitted> propose(Channel channel, byte[] proposal, long timeoutMillis) {
-        return askLater(channel, PROPOSE, proposal, timeoutMillis)
-                .thenApply(answer -> Submitted.valueOf(new String(answer, UTF_8)));
+    static CompletableFuture<Submitted> propose(Channels channels, String address, byte[] proposal) {
+        return channels.line(address, PROPOSE).ask(proposal).thenApply(answer -> Submitted.valueOf(new String(answer, UTF_8)));
+    }
+
+    /** Asks where a member is in Raft. The future has no time limit. */
+    static CompletableFuture<LogState> logState(Channels channels, String address) {
+        return channels.line(address, LOG_STATE).ask(new byte[0]).thenApply(LogState::decode);
     }
 
     /** Asks the program that runs another member. Fails if there is no answer. */
     static CompletableFuture<byte[]> ask(Channel channel, byte[] question, long timeoutMillis) {
-        return askLater(channel, ASK, question, timeoutMillis);
-    }
-
-    private static CompletableFuture<byte[]> askLater(
-            Channel channel, MethodDescriptor<byte[], byte[]> method, byte[] request, long timeoutMillis) {
+        
         CompletableFuture<byte[]> future = new CompletableFuture<>();
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
-        ClientCalls.asyncUnaryCall(channel.newCall(method, options), request, new StreamObserver<byte[]>() {
+        ClientCalls.asyncUnaryCall(channel.newCall(ASK, options), question, new StreamObserver<byte[]>() {
             @Override
             public void onNext(byte[] answer) {
                 future.complete(answer);

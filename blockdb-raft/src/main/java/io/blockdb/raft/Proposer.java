@@ -1,5 +1,7 @@
 package io.blockdb.raft;
 
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Hash;
 import io.blockdb.db.Applied;
@@ -46,7 +48,7 @@ final class Proposer implements Replication {
     private final String ownAddress;
     private final Submitter submitter;
     private final Agreement agreement;
-    private final ScheduledExecutorService timer;
+    private final Executor workers;
     private final long process = ThreadLocalRandom.current().nextLong();
     private final AtomicLong numbers = new AtomicLong();
     private final Map<Long, Pending> pending = new ConcurrentHashMap<>();
@@ -56,7 +58,7 @@ final class Proposer implements Replication {
      */
     private final Semaphore room = new Semaphore(1);
 
-    private final ReadRounds rounds = new ReadRounds(() -> propose(List.of()));
+    
 
     /** The newest term of which an entry was applied here. */
     private volatile long termReached;
@@ -85,10 +87,10 @@ final class Proposer implements Replication {
         }
     }
 
-    /** Submits proposals to Raft in this process, which leads. The future never fails. */
+    /** Submits proposals to Raft in this process, which leads.  */
     @FunctionalInterface
     interface Submitter {
-        CompletableFuture<Submitted> submit(byte[] proposal);
+        Submitted submit(byte[] proposal);
     }
 
     /** @param ownAddress Raft address of this member */
@@ -98,13 +100,13 @@ final class Proposer implements Replication {
             String ownAddress,
             Submitter submitter,
             Agreement agreement,
-            ScheduledExecutorService timer) {
+            Executor workers) {
         this.group = group;
         this.channels = channels;
         this.ownAddress = ownAddress;
         this.submitter = submitter;
         this.agreement = agreement;
-        this.timer = timer;
+        this.workers = workers;
     }
 
     /** Only one thread hands over groups, so the room that it has seen is still there when it does. */
@@ -122,18 +124,19 @@ final class Proposer implements Replication {
                 .thenApply(Applied::outcomes);
     }
 
-    /**
-     * Completes once this member has applied everything that was committed anywhere before the call. It is an empty proposal: Raft's
-     * own way of reading can answer from an old leader that was paused.
-     */
-    CompletableFuture<Void> awaitCurrent() {
-        return rounds.awaitCurrent();
+    /** Appends an entry without writes, and completes once this member has applied it. Returns at once. */
+    CompletableFuture<Void> proposeNothing() {
+        Pending proposal = new Pending(List.of());
+        sendAfter(proposal, 0);
+        return proposal.answer.thenApply(applied -> null);
     }
 
-    /** As {@link ReadRounds#lagMillis}. */
-    long lagMillis() {
-        return rounds.lagMillis();
+    /** Whether this member takes no writes now. */
+    boolean refuses() {
+        return closed || obstacle != null;
     }
+
+    
 
     private CompletableFuture<Applied> propose(List<Batch> batches) {
         Pending proposal = new Pending(batches);
@@ -169,8 +172,8 @@ final class Proposer implements Replication {
         ByteWriter out = ProposalHead.begin(term, process, number);
         ProposalCodec.write(out, proposal.batches);
         CompletableFuture<Submitted> submitted = leader.equals(ownAddress)
-                ? submitter.submit(out.toBytes())
-                : MemberService.propose(channels.to(leader), out.toBytes(), PATIENCE_MILLIS);
+                ? CompletableFuture.completedFuture(submitter.submit(out.toBytes()))
+                : MemberService.propose(channels, leader, out.toBytes());
         CompletableFuture<?> unused = submitted.whenComplete((answer, failure) -> {
             if (answer == Submitted.NOT_APPENDED) {
                 sendAgain(number);
@@ -198,8 +201,19 @@ final class Proposer implements Replication {
                     null));
             return;
         }
-        java.util.concurrent.Future<?> unused =
-                timer.schedule(() -> send(proposal), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+        sendAfter(proposal, RETRY_MILLIS);
+    }
+
+    private void sendAfter(Pending proposal, long millis) {
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, this::runSoon).execute(() -> send(proposal));
+    }
+
+    private void runSoon(Runnable task) {
+        try {
+            workers.execute(task);
+        } catch (RejectedExecutionException stopped) {
+            task.run(); // Answers that this server is stopping.
+        }
     }
 
     /** A proposal was applied here; null: it was void. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Applied;
+import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Engine;
@@ -64,6 +65,8 @@ public final class RaftMember implements AutoCloseable {
     private final Group group = new Group();
     private final Channels channels;
     private final Proposer proposer;
+    private final CurrentReads reads;
+    private final CommitPushRpc.Demand demand = new CommitPushRpc.Demand();
     private final Membership membership;
     private final Agreement agreement;
     private final MemberKeys keys;
@@ -93,9 +96,10 @@ public final class RaftMember implements AutoCloseable {
         this.agreement = new Agreement(
                 group, channels, threads.workers, () -> openDatabase().engine(), this::outvoted);
         this.keys = new MemberKeys(group, channels, this::openDatabase);
-        this.proposer = new Proposer(group, channels, config.raftAddress(), this::submit, agreement, threads.timer);
+        this.proposer = new Proposer(group, channels, config.raftAddress(), this::submit, agreement, threads.workers);
+        this.reads = new CurrentReads(group, channels, proposer, config.times().election());
         this.membership = new Membership(
-                group, channels, threads.workers, options.environment().clock(), this::info, proposer::awaitCurrent);
+                group, channels, threads.workers, options.environment().clock(), this::info, proposer::proposeNothing);
         this.database = open();
         this.directory = config.directory().resolve("raft");
         Files.createDirectories(directory);
@@ -117,16 +121,15 @@ public final class RaftMember implements AutoCloseable {
                 self,
                 group,
                 channels,
-                membership,
-                proposer,
-                threads.workers,
+                membership, reads, threads.workers,
                 () -> openDatabase().engine(),
                 this::found);
-        Parameters parameters = new Parameters();
+        Succession succession = new Succession(group, channels, threads.workers);
+        Parameters parameters = demand.asParameters();
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (builder, types) -> builder.addService(MemberService.define(new Service(), threads.workers))
-                        .intercept(RaftPort.membersOnly(() -> closing)));
+                        .intercept(RaftPort.membersOnly(() -> closing, succession::callBroke)));
         if (tls != null) {
             GrpcConfigKeys.TLS.setConf(parameters, tls);
         }
@@ -210,9 +213,12 @@ public final class RaftMember implements AutoCloseable {
         }
 
         @Override
-        public void reached(long term) {
+        public void reached(long term, long index) {
             proposer.reached(term);
+            reads.reached(index);
         }
+
+        
 
         @Override
         public void differs(long blocks) {
@@ -299,14 +305,14 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /** Proposes, because this member leads. */
-    private CompletableFuture<Submitted> submit(byte[] proposal) {
+    private Submitted submit(byte[] proposal) {
         LedgerStateMachine machine = stateMachine;
         if (clocks.isWrong()) {
-            return CompletableFuture.completedFuture(Submitted.NOT_APPENDED);
+            return Submitted.NOT_APPENDED;
         }
         return machine == null || machine.hasRoom()
                 ? group.submit(proposal)
-                : CompletableFuture.completedFuture(Submitted.DISK_FULL);
+                : Submitted.DISK_FULL;
     }
 
     /**
@@ -336,8 +342,15 @@ public final class RaftMember implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Submitted> propose(byte[] proposal) {
+        public Submitted propose(byte[] proposal) {
+            demand.note();
             return submit(proposal);
+        }
+
+        @Override
+        public LogState logState() {
+            demand.note();
+            return LogState.of(group.division());
         }
 
         @Override
@@ -497,12 +510,12 @@ public final class RaftMember implements AutoCloseable {
 
     /** Completes once this member has applied everything that was committed anywhere before the call. */
     public CompletableFuture<Void> awaitCurrent() {
-        return proposer.awaitCurrent();
+        return reads.awaitCurrent();
     }
 
     /** How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had. */
     public long lagMillis() {
-        return proposer.lagMillis();
+        return reads.lagMillis();
     }
 
     /** Whether this member leads the cluster and takes proposals. */

@@ -48,8 +48,9 @@ final class RaftPort {
      * is asked for.
      *
      * @param closing whether this member is closing: Ratis then logs every message of the leader as an error, so it gets none
+     * @param callBroke is run when a call of Raft breaks off
      */
-    static ServerInterceptor membersOnly(BooleanSupplier closing) {
+    static ServerInterceptor membersOnly(BooleanSupplier closing, Runnable callBroke) {
         return new ServerInterceptor() {
             @Override
             public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -59,7 +60,7 @@ final class RaftPort {
                     return next.startCall(call, headers);
                 }
                 if (RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)) {
-                    return new UntilClosing<>(next.startCall(call, headers), closing);
+                    return new UntilClosing<>(next.startCall(call, headers), closing, callBroke);
                 }
                 call.close(
                         Status.PERMISSION_DENIED.withDescription("this port serves the members of the cluster only"),
@@ -72,10 +73,12 @@ final class RaftPort {
     /** Passes on what another member sends until this one is closing. */
     private static final class UntilClosing<Q> extends SimpleForwardingServerCallListener<Q> {
         private final BooleanSupplier closing;
+        private final Runnable callBroke;
 
-        UntilClosing(ServerCall.Listener<Q> target, BooleanSupplier closing) {
+        UntilClosing(ServerCall.Listener<Q> target, BooleanSupplier closing, Runnable callBroke) {
             super(target);
             this.closing = closing;
+            this.callBroke = callBroke;
         }
 
         @Override
@@ -95,6 +98,7 @@ final class RaftPort {
         @Override
         public void onCancel() {
             if (!closing.getAsBoolean()) {
+                callBroke.run();
                 super.onCancel();
             }
         }

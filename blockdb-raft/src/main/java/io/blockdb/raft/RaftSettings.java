@@ -55,6 +55,12 @@ final class RaftSettings {
         // A follower answers after it has stored a whole request. If that takes longer than 3 s, it gets the same
         // entries again.
         set(properties, "log.appender.buffer.element-limit", "256");
+        // One request at a time goes to a follower, and takes all entries that came meanwhile. By default Ratis
+        // gathers entries by sleeping for a millisecond before each request.
+        GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(properties, 1);
+        set(properties, "log.appender.wait-time.min", "0ms");
+        // Otherwise a follower hands each request to another thread, to overlap it with the next one.
+        set(properties, "log.append-entries.compose.enabled", "false");
         // By default a JVM that pauses for a minute closes its server for good.
         set(properties, "close.threshold", "1d");
         set(properties, "retrycache.expirytime", "10s");

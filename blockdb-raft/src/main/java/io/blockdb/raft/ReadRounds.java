@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers reads that must see everything committed before them. Each round is one empty proposal. Reads that arrive during a round
+ * Answers reads that must see everything committed before them. Reads that arrive during a round
  * share the next one, because the round under way may have begun before a write that they must see.
  *
  * <p>Threading: any thread.
@@ -62,7 +62,7 @@ final class ReadRounds {
             next = null;
         }
         long begin = System.nanoTime();
-        CompletableFuture<?> unused = round.get().whenComplete((done, failure) -> {
+        CompletableFuture<?> unused = start().whenComplete((done, failure) -> {
             if (failure == null) {
                 current(begin);
             }
@@ -73,6 +73,15 @@ final class ReadRounds {
                 waiting.completeExceptionally(failure);
             }
         });
+    }
+
+    /** Ratis throws while it closes its log. That must not leave a round under way for ever. */
+    private CompletableFuture<?> start() {
+        try {
+            return round.get();
+        } catch (RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     private synchronized void current(long begin) {

@@ -1,0 +1,103 @@
+package io.blockdb.raft;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftConfiguration;
+
+/**
+ * Lets reads wait until this member has applied everything that was committed before them.
+ *
+ * <p>The usual way is a {@link ReadIndex}. While the leader or the members change, an empty proposal takes its place,
+ * because a proposal waits for the next leader.
+ *
+ * <p>Threading: any thread.
+ */
+final class CurrentReads {
+
+    private final Group group;
+    private final Channels channels;
+    private final Proposer proposer;
+    private final long patienceMillis;
+    private final ReadRounds rounds = new ReadRounds(this::round);
+
+    /** Index of the last entry that was applied; -1 before the first one since the start. */
+    private volatile long applied = -1;
+
+    private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
+
+    private record Waiting(long index, CompletableFuture<Void> reached) {}
+
+    /** @param patience how long a read waits before it tries an empty proposal */
+    CurrentReads(Group group, Channels channels, Proposer proposer, Duration patience) {
+        this.group = group;
+        this.channels = channels;
+        this.proposer = proposer;
+        this.patienceMillis = patience.toMillis();
+    }
+
+    /** Completes once this member has applied everything that was committed anywhere before the call. */
+    CompletableFuture<Void> awaitCurrent() {
+        return rounds.awaitCurrent();
+    }
+
+    /** As {@link ReadRounds#lagMillis}. */
+    long lagMillis() {
+        return rounds.lagMillis();
+    }
+
+    /** Readers see the log up to an index. */
+    void reached(long index) {
+        applied = index;
+        wake();
+    }
+
+    private void wake() {
+        for (Waiting each : waiting) {
+            if (each.index() <= applied) {
+                each.reached().complete(null);
+            }
+            if (each.reached().isDone()) {
+                waiting.remove(each);
+            }
+        }
+    }
+
+    private CompletableFuture<Void> round() {
+        RaftServer.Division division = group.division();
+        // The first round is a proposal, because that also compares this member's ledger with the leader's.
+        if (division == null || proposer.refuses() || rounds.lagMillis() == Long.MAX_VALUE) {
+            return proposer.proposeNothing();
+        }
+        long committed = applied;
+        RaftConfiguration members = division.getRaftConf();
+        RaftPeerId leader = division.getInfo().getLeaderId();
+        LogState own = LogState.of(division);
+        Collection<RaftPeer> peers = members.getCurrentPeers();
+        boolean settled = own.configuration() == members.getLogEntryIndex()
+                && own.configuration() <= committed
+                && members.getPreviousPeers().isEmpty();
+        if (leader == null || !settled || peers.size() < 2) {
+            return proposer.proposeNothing();
+        }
+        CompletableFuture<Void> reached = new CompletableFuture<>();
+        CompletableFuture<?> unused = ReadIndex.ask(
+                        own, peers, leader, peer -> MemberService.logState(channels, peer.getAddress()))
+                .whenComplete((index, failure) -> {
+                    if (failure != null) {
+                        reached.completeExceptionally(failure);
+                        return;
+                    }
+                    waiting.add(new Waiting(index, reached));
+                    wake();
+                });
+        return reached.orTimeout(patienceMillis, TimeUnit.MILLISECONDS)
+                .exceptionallyCompose(failure -> proposer.proposeNothing());
+    }
+}

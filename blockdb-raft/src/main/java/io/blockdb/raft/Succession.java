@@ -1,0 +1,130 @@
+package io.blockdb.raft;
+
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.net.ConnectException;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.util.ProtoUtils;
+
+/**
+ * Starts an election as soon as the leader's process has ended, without waiting for the election timeout.
+ *
+ * <p>The leader's machine then closes its connections and refuses new ones. Each follower that sees both asks the others
+ * for their logs, and only the one with the longest log becomes a candidate. A wrong guess costs an election and no data.
+ * A leader that is only silent is left to the timeout.
+ *
+ * <p>Threading: any thread.
+ */
+final class Succession {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Succession.class);
+
+    private static final int ANSWER_MILLIS = 200;
+
+    /** A process that ends may close its port a moment after its connections. */
+    private static final int ATTEMPTS = 3;
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final Group group;
+    private final Channels channels;
+    private final Executor workers;
+    private final AtomicBoolean looking = new AtomicBoolean();
+
+    Succession(Group group, Channels channels, Executor workers) {
+        this.group = group;
+        this.channels = channels;
+        this.workers = workers;
+    }
+
+    /** A call of another member broke off. Returns at once. */
+    void callBroke() {
+        if (looking.compareAndSet(false, true)) {
+            workers.execute(() -> {
+                try {
+                    look();
+                } catch (IOException | RuntimeException e) {
+                    LOG.debug("the election waits for its timeout", e);
+                } finally {
+                    looking.set(false);
+                }
+            });
+        }
+    }
+
+    private void look() throws IOException {
+        RaftServer.Division division = group.division();
+        RaftPeerId id = division == null ? null : division.getInfo().getLeaderId();
+        if (division == null || id == null || !division.getInfo().isFollower()) {
+            return;
+        }
+        RaftPeer leader = division.getRaftConf().getPeer(id);
+        if (leader == null || !refusesConnections(leader.getAddress()) || !isBestCandidate(division, leader)) {
+            return;
+        }
+        TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+        if (last == null) {
+            return;
+        }
+        LOG.info("the process of the leader {} has ended; this member starts an election", Group.nodeId(id));
+        // A leader sends this request to hand over. Ratis ignores it if a newer term has begun.
+        division.getRaftServer()
+                .startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
+                        .setServerRequest(RaftRpcRequestProto.newBuilder()
+                                .setRequestorId(id.toByteString())
+                                .setReplyId(division.getId().toByteString())
+                                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
+                                        division.getMemberId().getGroupId())))
+                        .setLeaderLastEntry(last.toProto())
+                        .build());
+    }
+
+    private boolean refusesConnections(String address) {
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            try {
+                MemberService.info(channels.to(address), address, ANSWER_MILLIS);
+                return false;
+            } catch (IOException e) {
+                for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+                    if (cause instanceof ConnectException) {
+                        return true;
+                    }
+                }
+            }
+            LockSupport.parkNanos(PAUSE_NANOS);
+        }
+        return false;
+    }
+
+    /** Whether a majority answers, and none of them has a longer log, or the same log and a smaller id. */
+    private boolean isBestCandidate(RaftServer.Division division, RaftPeer leader) {
+        Collection<RaftPeer> peers = group.peers();
+        List<CompletableFuture<Optional<LogState>>> asked = peers.stream()
+                .filter(peer -> !peer.equals(leader) && !peer.getId().equals(division.getId()))
+                .map(peer -> MemberService.logState(channels, peer.getAddress())
+                        .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                        .handle((state, failure) -> Optional.ofNullable(state)))
+                .toList();
+        List<LogState> others = asked.stream().flatMap(each -> each.join().stream()).toList();
+        LogState own = LogState.of(division);
+        Comparator<LogState> bestFirst =
+                Comparator.comparingLong(LogState::last).reversed().thenComparing(LogState::peerId);
+        return others.stream().filter(other -> other.term() == own.term()).count() >= peers.size() / 2
+                && others.stream().allMatch(other -> bestFirst.compare(own, other) < 0);
+    }
+}

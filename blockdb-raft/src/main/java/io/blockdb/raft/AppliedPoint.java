@@ -58,20 +58,7 @@ record AppliedPoint(long term, long index, long blocks) {
                 .putLong(index)
                 .putLong(blocks);
         out.putInt(checksum(bytes));
-        Path temporary = directory.resolve(FILE_NAME + ".tmp");
-        try (FileChannel file = FileChannel.open(
-                        temporary,
-                        StandardOpenOption.CREATE,
-                        StandardOpenOption.WRITE,
-                        StandardOpenOption.TRUNCATE_EXISTING);
-                OutputStream stream = java.nio.channels.Channels.newOutputStream(file)) {
-            stream.write(bytes);
-            file.force(true);
-        }
-        Files.move(temporary, directory.resolve(FILE_NAME), StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
-            names.force(true);
-        }
+        DurableFile.replace(directory.resolve(FILE_NAME), bytes);
     }
 
     private static int checksum(byte[] bytes) {

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import java.util.Collection;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.ledger.LedgerBlock;
@@ -9,6 +10,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.slf4j.Logger;
@@ -23,6 +25,8 @@ import org.slf4j.LoggerFactory;
 final class CatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
     private static final int END_LENGTH = 3 * Long.BYTES;
+
+    private static final long ANSWER_MILLIS = 1_000;
 
     private CatchUp() {}
 
@@ -57,11 +61,45 @@ final class CatchUp {
                 .array());
     }
 
-    /** Fetches what a ledger lacks; returns the point of the sender's log that it then has reached. */
-    static AppliedPoint fetch(Channel from, String address, Engine engine, Target target) throws IOException {
+    /**
+     * Fetches what a ledger lacks; returns the point of the sender's log that it then has reached.
+     *
+     * @param others members that are asked if the source fails, for example at a damaged block. The source still sends
+     *     the end
+     */
+    static AppliedPoint fetch(Channels channels, String source, Collection<String> others, Engine engine, Target target)
+            throws IOException {
+        try {
+            return fetch(channels.to(source), source, engine, target);
+        } catch (MemberRefusedException e) {
+            throw e;
+        } catch (IOException failure) {
+            LOG.warn("blocks could not be fetched from {}: {}", source, failure.getMessage());
+            for (String other : others) {
+                try {
+                    if (!other.equals(source) && isMember(channels, other)) {
+                        fetch(channels.to(other), other, engine, target);
+                        return fetch(channels.to(source), source, engine, target);
+                    }
+                } catch (IOException e) {
+                    failure.addSuppressed(e);
+                }
+            }
+            throw failure;
+        }
+    }
+
+    /** A server that follows no leader may hold another history. */
+    private static boolean isMember(Channels channels, String address) throws IOException {
+        return !MemberService.info(channels.to(address), address, ANSWER_MILLIS).leader().isEmpty();
+    }
+
+    private static AppliedPoint fetch(Channel from, String address, Engine engine, Target target) throws IOException {
         long begin = System.nanoTime();
         long first = blocks(engine);
         long bytes = 0;
+        Context.CancellableContext call = Context.ROOT.withCancellation();
+        Context before = call.attach();
         try {
             Iterator<byte[]> messages = MemberService.blocks(from, first);
             while (messages.hasNext()) {
@@ -85,6 +123,9 @@ final class CatchUp {
             }
         } catch (StatusRuntimeException e) {
             throw MemberService.answered(address, e);
+        } finally {
+            // Otherwise the sender would wait for ever after a failure here.
+            call.detachAndCancel(before, null);
         }
         throw new EOFException(address + " sent blocks without an end");
     }

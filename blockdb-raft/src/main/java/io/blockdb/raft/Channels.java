@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import java.util.Map;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Connections to the other members, one for each address. They connect when they are used, and again after they broke. */
 final class Channels implements AutoCloseable {
+    /** A connection is tested after this silence, so that no call waits for ever for a machine that is gone. */
+    static final int SILENCE_SECONDS = 10;
+
     /** More than the longest block. */
     private static final int MESSAGE_MAX = 68 << 20;
 
@@ -63,7 +67,7 @@ final class Channels implements AutoCloseable {
     private ManagedChannel open(String address) {
         NettyChannelBuilder builder = NettyChannelBuilder.forTarget(address)
                 .proxyDetector(unused -> null)
-                .disableRetry()
+                .disableRetry().keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
                 .maxInboundMessageSize(MESSAGE_MAX)
                 .flowControlWindow(WINDOW);
         SslContext context = tls;

@@ -216,7 +216,7 @@ final class Entrance {
                 founder.found();
             }
             LOG.info("{} forms the cluster", config.nodeId());
-            Files.writeString(forming, "");
+            DurableFile.replace(forming, new byte[0]);
             group.form(self);
         } else if (step instanceof Formation.Step.Join join) {
             join(join.member());
@@ -231,7 +231,7 @@ final class Entrance {
         String leader = member.leader().isEmpty() ? member.raftAddress() : member.leader();
         // A follower may not have all blocks yet that this server brings along; the leader has.
         String source = head != null && head.blocks() > member.blocks() ? leader : member.raftAddress();
-        AppliedPoint point = CatchUp.fetch(channels.to(source), source, ledger, appender -> appender.appendTo(ledger));
+        AppliedPoint point = CatchUp.fetch(channels, source, others(), ledger, appender -> appender.appendTo(ledger));
         if (point.index() >= 0) {
             point.write(directory, id);
         }
@@ -272,7 +272,7 @@ final class Entrance {
     }
 
     /** Raft addresses of all other servers that this one knows. */
-    private Set<String> others() {
+    Set<String> others() {
         Set<String> others = new LinkedHashSet<>(config.peers());
         String inviting = invitation;
         if (inviting != null) {
@@ -322,7 +322,7 @@ final class Entrance {
             return;
         }
         LOG.info("{} was removed from the cluster", config.nodeId());
-        Files.writeString(removed, "");
+        DurableFile.replace(removed, new byte[0]);
         boolean served = ready;
         ready = false;
         waitingFor = "this server was removed from the cluster";

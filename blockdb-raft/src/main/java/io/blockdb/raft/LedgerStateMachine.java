@@ -86,6 +86,9 @@ final class LedgerStateMachine extends BaseStateMachine {
 
         
 
+        /** The ledger has got the block of an entry from another member, so the outcomes of the entry are not known. */
+        void skipped();
+
         /** The last of this member's first {@code blocks} blocks differs from the leader's. */
         void differs(long blocks);
 
@@ -290,16 +293,12 @@ final class LedgerStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
         Object context = transaction.getStateMachineContext();
-        ProposalHead head;
-        Applied done;
         try {
             Object decoded = context == null ? decoded(entry) : context;
             if (decoded instanceof IOException e) {
                 throw e;
             }
-            Decoded proposal = (Decoded) decoded;
-            head = proposal.head;
-            done = applyWhenPossible(proposal, entry);
+            applyWhenPossible((Decoded) decoded, entry);
         } catch (DelayedException e) {
             throw e;
         } catch (IOException | RuntimeException | Error e) {
@@ -307,7 +306,7 @@ final class LedgerStateMachine extends BaseStateMachine {
             listener.failed(e);
             throw new IllegalStateException("entry " + entry.getIndex() + " cannot be applied", e);
         }
-        listener.applied(head, done);
+        
         bytesSinceSnapshot.addAndGet(entry.getStateMachineLogEntry().getLogData().size());
         listener.reached(entry.getTerm(), entry.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);
@@ -322,21 +321,29 @@ final class LedgerStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Applies an entry, and waits while this machine cannot store it. Returns null if the proposal is void. */
-    private @Nullable Applied applyWhenPossible(Decoded proposal, LogEntryProto entry) throws IOException {
+    /** Applies an entry, and waits while this machine cannot store it. Tells the listener the result. */
+    private void applyWhenPossible(Decoded proposal, LogEntryProto entry) throws IOException {
         List<Batch> batches = proposal.head.term() == entry.getTerm() ? batches(proposal) : null;
         Position position = position(entry.getTerm(), entry.getIndex());
         for (; ; ) {
             try {
+                boolean fetched;
+                Applied done;
                 synchronized (lock) {
                     long newestErasure = engine.newestErasure();
-                    Applied done = batches == null ? null : apply(proposal.head, batches, position);
+                    fetched = entry.getIndex() <= indexOfHead();
+                    done = batches == null || fetched ? null : apply(proposal.head, batches, position);
                     reached(entry.getTerm(), entry.getIndex());
-                    if (engine.newestErasure() != newestErasure) {
+                    if (fetched ? engine.hasErasures() : engine.newestErasure() != newestErasure) {
                         erased = applied;
                     }
-                    return done;
                 }
+                if (fetched) {
+                    listener.skipped();
+                } else {
+                    listener.applied(proposal.head, done);
+                }
+                return;
             } catch (IOException e) {
                 if (e instanceof CorruptionException
                         || engine.writeFailure() != null
@@ -389,8 +396,20 @@ final class LedgerStateMachine extends BaseStateMachine {
     @GuardedBy("lock")
     private void reached(long term, long index) {
         LedgerPoint head = engine.head();
-        applied = new AppliedPoint(term, index, head == null ? 0 : head.blocks());
+        if (index >= indexOfHead()) {
+            applied = new AppliedPoint(term, index, head == null ? 0 : head.blocks());
+        }
         updateLastAppliedTermIndex(term, index);
+    }
+
+    /**
+     * Index of the entry that made the newest block; -1 if this group did not make it. A transfer of blocks that broke off
+     * leaves it ahead of what Ratis has applied.
+     */
+    private long indexOfHead() {
+        LedgerPoint head = engine.head();
+        TermIndex entry = head == null ? null : termIndex(head.position());
+        return entry == null ? -1 : entry.getIndex();
     }
 
     /** Entries that are not proposals, such as a change of the members, take an index as well. */

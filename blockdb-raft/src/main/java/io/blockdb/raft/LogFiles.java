@@ -19,6 +19,19 @@ final class LogFiles {
 
     private LogFiles() {}
 
+    /** Says why Raft does not start with the files in its directory, and what to do. */
+    static IOException unusable(Path directory, Throwable failure) {
+        Throwable cause = failure;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return new IOException(
+                "Raft does not start: " + cause.getMessage() + ". If a file in " + directory + " is damaged and the"
+                        + " other members have a leader, move that directory away and start again. This server then"
+                        + " keeps its ledger and joins again",
+                failure);
+    }
+
     /** Cuts off an entry that was not written to its end. */
     static void cutTornEntry(RaftStorage storage, Path directory) throws IOException {
         for (LogSegmentPath file : LogSegmentPath.getLogSegmentPaths(storage)) {

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,10 @@ final class PeerFile {
         Path file = directory.resolve(NAME);
         if (Files.exists(file)) {
             List<String> lines = Files.readAllLines(file);
-            String id = lines.get(0).strip();
+            String id = lines.isEmpty() ? "" : lines.get(0).strip();
+            if (!id.contains("~")) {
+                throw LogFiles.unusable(directory, new IOException(file + " does not begin with this member's id"));
+            }
             String owner = Group.nodeId(RaftPeerId.valueOf(id));
             if (!owner.equals(config.nodeId())) {
                 throw new IOException(file + " says that this directory belongs to node '" + owner + "', not to '"
@@ -58,7 +62,7 @@ final class PeerFile {
         }
         String id = config.nodeId() + "~"
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
-        Files.writeString(file, id + "\n" + config.raftAddress() + "\n");
+        DurableFile.replace(file, (id + "\n" + config.raftAddress() + "\n").getBytes(UTF_8));
         return id;
     }
 }

@@ -278,7 +278,8 @@ final class Proposer implements Replication {
         giveUp();
     }
 
-    private void giveUp() {
+    /** Answers that the outcome of everything under way is unknown. */
+    void giveUp() {
         pending.forEach((number, proposal) -> {
             if (pending.remove(number) != null) {
                 proposal.answer.completeExceptionally(unknown());

@@ -129,7 +129,7 @@ public final class RaftMember implements AutoCloseable {
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (builder, types) -> builder.addService(MemberService.define(new Service(), threads.workers))
-                        .intercept(RaftPort.membersOnly(() -> closing, succession::callBroke)));
+                        .permitKeepAliveTime(Channels.SILENCE_SECONDS / 2, TimeUnit.SECONDS).keepAliveTime(Channels.SILENCE_SECONDS, TimeUnit.SECONDS).intercept(RaftPort.membersOnly(() -> closing, succession::callBroke)));
         if (tls != null) {
             GrpcConfigKeys.TLS.setConf(parameters, tls);
         }
@@ -176,7 +176,7 @@ public final class RaftMember implements AutoCloseable {
             member.server.start();
         } catch (IOException | RuntimeException e) {
             try (member) {
-                throw e instanceof IOException io ? io : new IOException("Raft does not start: " + e.getMessage(), e);
+                throw LogFiles.unusable(member.directory, e);
             }
         }
         Future<?> formation = member.threads.workers.submit(member.entrance::run);
@@ -221,6 +221,11 @@ public final class RaftMember implements AutoCloseable {
         
 
         @Override
+        public void skipped() {
+            proposer.giveUp();
+        }
+
+        @Override
         public void differs(long blocks) {
             agreement.compare(blocks);
         }
@@ -244,8 +249,9 @@ public final class RaftMember implements AutoCloseable {
                 throw new IOException("this member belongs to no group");
             }
             AppliedPoint point =
-                    CatchUp.fetch(channels.to(leaderAddress), leaderAddress, database.engine(), machine::append);
+                    CatchUp.fetch(channels, leaderAddress, entrance.others(), database.engine(), machine::append);
             point.write(directory, id);
+            skipped();
             return point;
         }
     }

@@ -34,7 +34,7 @@ final class Succession {
 
     private static final Logger LOG = LoggerFactory.getLogger(Succession.class);
 
-    private static final int ANSWER_MILLIS = 200;
+    private static final int ANSWER_MILLIS = 2_000;
 
     /** A process that ends may close its port a moment after its connections. */
     private static final int ATTEMPTS = 3;

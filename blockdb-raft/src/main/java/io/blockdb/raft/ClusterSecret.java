@@ -1,7 +1,7 @@
 package io.blockdb.raft;
 
 /** The secret that the members of a cluster share. Who knows it is a member. */
-public final class ClusterSecret {
+public final class ClusterSecret implements MemberCredentials {
     /** Shorter ones could be guessed from a certificate that was recorded. */
     public static final int LENGTH_MIN = 32;
 

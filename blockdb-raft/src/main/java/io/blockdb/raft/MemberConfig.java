@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param times how long members wait for one another
  * @param directory the data directory
  * @param options how the database is opened
- * @param secret what the members share; null: connections between members are neither encrypted nor checked
- * @param open whether the Raft port may listen beyond the loopback address without a secret
+ * @param credentials a shared secret or a certificate; null: connections between members are neither encrypted nor checked
+ * @param open whether the Raft port may listen beyond the loopback address without credentials
  */
 public record MemberConfig(
         String nodeId,
@@ -33,7 +33,7 @@ public record MemberConfig(
         MemberTimes times,
         Path directory,
         Options options,
-        @Nullable ClusterSecret secret,
+        @Nullable MemberCredentials credentials,
         boolean open) {
     /** Copies the list, and leaves out this member's own address. */
     public MemberConfig {
@@ -76,6 +76,6 @@ public record MemberConfig(
     /** The same member with other times. */
     public MemberConfig withTimes(MemberTimes value) {
         return new MemberConfig(
-                nodeId, host, raftPort, raftAddress, httpAddress, peers, join, value, directory, options, secret, open);
+                nodeId, host, raftPort, raftAddress, httpAddress, peers, join, value, directory, options, credentials, open);
     }
 }

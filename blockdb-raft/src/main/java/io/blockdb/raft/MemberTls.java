@@ -31,9 +31,9 @@ import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Mutual TLS between members that share a secret.
+ * Mutual TLS between members.
  *
- * <p>The secret gives an Ed25519 key by PBKDF2, the same on every member. It signs a certificate for a key that this process draws.
+ * <p>A shared secret gives an Ed25519 key by PBKDF2, the same on every member. It signs a certificate for a key that this process draws.
  * A member trusts each certificate that this key signed, whatever name it has: who knows the secret is a member.
  */
 final class MemberTls {
@@ -46,7 +46,18 @@ final class MemberTls {
 
     private MemberTls() {}
 
-    static GrpcTlsConfig of(ClusterSecret secret) {
+    static GrpcTlsConfig of(MemberCredentials credentials) {
+        MemberCertificate certificate =
+                credentials instanceof ClusterSecret secret ? issue(secret) : (MemberCertificate) credentials;
+        return GrpcTlsConfig.newBuilder()
+                .setMutualTls(true)
+                .setKeyManager(certificate.own())
+                .setTrustManager(certificate.authorities())
+                .setProtocols("TLSv1.3")
+                .build();
+    }
+
+    private static MemberCertificate issue(ClusterSecret secret) {
         try {
             byte[] seed = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
                     .generateSecret(new PBEKeySpec(secret.characters(), SALT, ROUNDS, 256))
@@ -57,12 +68,7 @@ final class MemberTls {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             KeyPair own = generator.generateKeyPair();
-            return GrpcTlsConfig.newBuilder()
-                    .setMutualTls(true)
-                    .setKeyManager(new OneKey(own.getPrivate(), certificate(own.getPublic(), issuer)))
-                    .setTrustManager(new SignedBy(trusted))
-                    .setProtocols("TLSv1.3")
-                    .build();
+            return new MemberCertificate(new OneKey(own.getPrivate(), certificate(own.getPublic(), issuer)), new SignedBy(trusted));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(
                     "this Java cannot encrypt connections between members: " + e.getMessage(), e);

@@ -90,8 +90,8 @@ public final class RaftMember implements AutoCloseable {
         ExitUtils.disableSystemExit();
         this.config = config;
         this.options = config.options().withNodeName(config.nodeId()).withCheckpointAtClose(false);
-        ClusterSecret secret = config.secret();
-        GrpcTlsConfig tls = secret == null ? null : MemberTls.of(secret);
+        MemberCredentials credentials = config.credentials();
+        GrpcTlsConfig tls = credentials == null ? null : MemberTls.of(credentials);
         this.channels = new Channels(tls);
         this.agreement = new Agreement(
                 group, channels, threads.workers, () -> openDatabase().engine(), this::outvoted);

@@ -26,7 +26,7 @@ final class RaftPort {
      */
     static void check(MemberConfig config) throws IOException {
         InetAddress[] addresses = InetAddress.getAllByName(config.host());
-        if (config.secret() == null
+        if (config.credentials() == null
                 && !config.open()
                 && !Arrays.stream(addresses).allMatch(InetAddress::isLoopbackAddress)) {
             throw new IOException("the Raft port would listen on " + config.host() + " without a secret, and whoever"

@@ -77,7 +77,7 @@ class SecurityTest {
     void aShortSecretIsRefusedAndNoneIsShown() {
         assertThrows(IllegalArgumentException.class, () -> ClusterSecret.of("short"));
         assertFalse(SECRET.toString().contains("0123"));
-        assertNull(config().secret());
+        assertNull(config().credentials());
         assertFalse(config().withSecret(SECRET).toString().contains("0123"));
     }
 

@@ -34,7 +34,7 @@ class ArchitectureTest {
 
     /** The packages in order. Each may use those after it. The first is the root package. */
     private static final List<String> FROM_THE_TOP =
-            List.of("", ".redis", ".http", ".feed", ".metrics", ".security", ".security.tls", ".node", ".config");
+            List.of("", ".redis", ".http", ".feed", ".metrics", ".security", ".node", ".security.tls", ".config");
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.of(

@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -69,6 +70,20 @@ final class ClusterSettings {
                     "The secret that all nodes share.")
             .variable("CLUSTER_SECRET")
             .asSecret();
+    static final Setting<Optional<Path>> CERTIFICATE = new Setting<>(
+            SECTION,
+            "certificate",
+            Kinds.fileOrNone(),
+            "",
+            "In place of a secret: PEM file with this node's certificate for the port for the peers.");
+    static final Setting<Optional<Path>> KEY = new Setting<>(
+            SECTION, "key", Kinds.fileOrNone(), "", "PEM file with its private key. tls.key_password_file opens an encrypted one.");
+    static final Setting<Optional<Path>> CA = new Setting<>(
+            SECTION,
+            "ca",
+            Kinds.fileOrNone(),
+            "",
+            "PEM file with the authorities that issue the nodes' certificates. Whoever has one can join.");
     static final Setting<Duration> HEARTBEAT_INTERVAL = new Setting<>(
             SECTION,
             "heartbeat_interval",
@@ -108,8 +123,7 @@ final class ClusterSettings {
             JOIN,
             RAFT_PORT,
             SECRET_FILE,
-            SECRET,
-            HEARTBEAT_INTERVAL,
+            SECRET, CERTIFICATE, KEY, CA, HEARTBEAT_INTERVAL,
             ELECTION_TIMEOUT,
             MAX_CLOCK_SKEW,
             ENABLE_TRANSACTIONS,
@@ -120,6 +134,13 @@ final class ClusterSettings {
     private static boolean isAddress(String text) {
         Matcher matcher = HOST_AND_PORT.matcher(text);
         return text.isEmpty() || (matcher.matches() && Integer.parseInt(matcher.group(2)) <= 65_535);
+    }
+
+    private static ServerConfig.@Nullable MemberFiles certificate(Values values) {
+        Path certificate = values.get(CERTIFICATE).orElse(null);
+        Path key = values.get(KEY).orElse(null);
+        Path ca = values.get(CA).orElse(null);
+        return certificate == null || key == null || ca == null ? null : new ServerConfig.MemberFiles(certificate, key, ca);
     }
 
     static ServerConfig.Cluster config(Values values) {
@@ -136,7 +157,7 @@ final class ClusterSettings {
                 Optional.of(join).filter(text -> !text.isEmpty()).orElse(null),
                 values.get(RAFT_PORT),
                 Optional.of(values.get(SECRET)).filter(text -> !text.isEmpty()).orElse(null),
-                values.get(SECRET_FILE).orElse(null),
+                values.get(SECRET_FILE).orElse(null), certificate(values),
                 values.get(HEARTBEAT_INTERVAL),
                 values.get(ELECTION_TIMEOUT),
                 values.get(MAX_CLOCK_SKEW),

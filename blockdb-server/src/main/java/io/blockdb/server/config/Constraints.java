@@ -1,5 +1,7 @@
 package io.blockdb.server.config;
 
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** Rules that involve more than one setting. */
@@ -32,6 +34,23 @@ final class Constraints {
             add(values, complaints, ClusterSettings.JOIN, "cannot be set together with cluster.peers");
         }
         raftPort(values, complaints);
+        memberCertificate(values, complaints);
+    }
+
+    private static void memberCertificate(Values values, Complaints complaints) {
+        List<Setting<Optional<Path>>> files = List.of(ClusterSettings.CERTIFICATE, ClusterSettings.KEY, ClusterSettings.CA);
+        Setting<?> given = files.stream().filter(file -> values.get(file).isPresent()).findFirst().orElse(null);
+        if (given == null) {
+            return;
+        }
+        for (Setting<Optional<Path>> file : files) {
+            if (values.get(file).isEmpty()) {
+                add(values, complaints, given, "needs " + file.path() + " as well");
+            }
+        }
+        if (!values.get(ClusterSettings.SECRET).isEmpty() || values.get(ClusterSettings.SECRET_FILE).isPresent()) {
+            add(values, complaints, given, "cannot be set together with CLUSTER_SECRET or cluster.secret_file");
+        }
     }
 
     /** The other members must know both ports of this one, so the system cannot choose them. */

@@ -182,6 +182,15 @@ public record ServerConfig(
             Duration watchHeartbeat) {}
 
     /**
+     * The PEM files with which a node proves that it belongs to the cluster.
+     *
+     * @param certificate its certificate
+     * @param key its private key
+     * @param ca the authorities that issue the certificates of all nodes
+     */
+    public record MemberFiles(Path certificate, Path key, Path ca) {}
+
+    /**
      * This node and its peers.
      *
      * @param nodeId the name of this node
@@ -192,6 +201,7 @@ public record ServerConfig(
      * @param raftPort port for peers; 0: {@code server.port} + 1000
      * @param secret what all nodes share, which protects the port for peers; null: none, or there is a {@code secretFile}
      * @param secretFile file that contains the secret; null: none
+     * @param certificate protects the port for peers in place of a secret; null: none
      * @param heartbeatInterval time between the leader's heartbeats; at most half of {@code electionTimeout}
      * @param electionTimeout minimum time that a node waits for its leader
      * @param maxClockSkew largest difference between the clocks of two nodes that is not reported
@@ -207,6 +217,7 @@ public record ServerConfig(
             int raftPort,
             @Nullable String secret,
             @Nullable Path secretFile,
+            @Nullable MemberFiles certificate,
             Duration heartbeatInterval,
             Duration electionTimeout,
             Duration maxClockSkew,

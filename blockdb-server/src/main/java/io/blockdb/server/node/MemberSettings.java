@@ -1,7 +1,9 @@
 package io.blockdb.server.node;
 
+import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.db.Options;
 import io.blockdb.raft.ClusterSecret;
+import io.blockdb.raft.MemberCertificate;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberTimes;
 import io.blockdb.server.config.Peer;
@@ -35,6 +37,7 @@ final class MemberSettings {
         }
         int raftPort = cluster.raftPort() == 0 ? Peer.raftPort(server.port()) : cluster.raftPort();
         String host = advertisedHost(server.host(), cluster, peers);
+        ServerConfig.MemberFiles certificate = cluster.certificate();
         return new MemberConfig(
                 cluster.nodeId(),
                 server.host(),
@@ -46,7 +49,7 @@ final class MemberSettings {
                 new MemberTimes(cluster.heartbeatInterval(), cluster.electionTimeout(), cluster.maxClockSkew()),
                 config.database().dataDir(),
                 options,
-                secret(cluster),
+                certificate == null ? secret(cluster) : Certificates.readMember(certificate, config.tls(), MemberCertificate::new),
                 true); // Whether it may be unprotected was decided when the server started (Exposure).
     }
 

@@ -17,6 +17,9 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.X509TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -87,17 +90,52 @@ public final class Certificates {
             warnings.add(keyFile + ": every user of this machine can read the private key; 'chmod 640' prevents that");
         }
         try {
-            KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-            KeyStore store = emptyStore();
-            char[] none = new char[0];
-            store.setKeyEntry("server", key, none, chain.toArray(new X509Certificate[0]));
-            keys.init(store, none);
+            
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(keys.getKeyManagers(), trust(tls).getTrustManagers(), null);
+            context.init(keys(key, chain).getKeyManagers(), trust("tls.client_ca", tls.clientCa()).getTrustManagers(), null);
             return new Certificates(context, tls.clientAuth(), chain.get(0), warnings);
         } catch (GeneralSecurityException e) {
             throw new TlsException(certificateFile, "cannot be used: " + e.getMessage(), e);
         }
+    }
+
+    /**
+     * Reads the files for the connections between the members of a cluster.
+     *
+     * @param tls has the password of an encrypted key
+     * @param result puts this member's key and the trusted authorities together
+     * @throws TlsException if a file cannot be used, or if the other members would refuse the certificate
+     */
+    public static <T> T readMember(
+            ServerConfig.MemberFiles files, ServerConfig.Tls tls, BiFunction<KeyManager, TrustManager, T> result)
+            throws IOException {
+        List<X509Certificate> chain =
+                named("cluster.certificate", () -> PemFile.read(files.certificate()).certificates());
+        String password = password(tls);
+        PrivateKey key = named("cluster.key", () -> PrivateKeyFile.read(files.key(), password, chain.get(0).getPublicKey()));
+        try {
+            X509TrustManager authorities = (X509TrustManager) trust("cluster.ca", files.ca()).getTrustManagers()[0];
+            X509Certificate[] own = chain.toArray(new X509Certificate[0]);
+            // TLS 1.3 has no name for the key exchange.
+            authorities.checkClientTrusted(own, "UNKNOWN");
+            authorities.checkServerTrusted(own, "UNKNOWN");
+            return result.apply(keys(key, chain).getKeyManagers()[0], authorities);
+        } catch (GeneralSecurityException e) {
+            throw new TlsException(
+                    files.certificate(),
+                    "expected a valid certificate for servers and clients from an authority in " + files.ca() + ": " + e.getMessage(),
+                    e);
+        }
+    }
+
+    private static KeyManagerFactory keys(PrivateKey key, List<X509Certificate> chain)
+            throws GeneralSecurityException, IOException {
+        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        KeyStore store = emptyStore();
+        char[] none = new char[0];
+        store.setKeyEntry("server", key, none, chain.toArray(new X509Certificate[0]));
+        keys.init(store, none);
+        return keys;
     }
 
     private interface Reading<T> {
@@ -122,14 +160,14 @@ public final class Certificates {
                 : named("tls.key_password_file", () -> PrivateKeyFile.password(file));
     }
 
-    /** The authorities that issue client certificates; none if clients are not asked for certificates. */
-    private static TrustManagerFactory trust(ServerConfig.Tls tls) throws GeneralSecurityException, IOException {
+    /** The authorities in the file of a setting; none without a file. */
+    private static TrustManagerFactory trust(String setting, @Nullable Path file) throws GeneralSecurityException, IOException {
         KeyStore store = emptyStore();
-        Path file = tls.clientCa();
+        
         if (file != null) {
             int number = 0;
             for (X509Certificate authority :
-                    named("tls.client_ca", () -> PemFile.read(file).certificates())) {
+                    named(setting, () -> PemFile.read(file).certificates())) {
                 store.setCertificateEntry("authority-" + number++, authority);
             }
         }

@@ -19,9 +19,10 @@ import picocli.CommandLine.Command;
         description = "List the members of the cluster, as the server knows them.",
         footer = {
             "",
-            "A server that is no member of a cluster lists itself. Two columns appear only when a member needs",
-            "attention: CLOCK is how far its clock is ahead (+) or behind (-) if that is 100 ms or more, and ERASURES",
-            "is 'pending' while its disk may still hold an erased value.",
+            "A server that is no member of a cluster lists itself. Three columns appear only when a member needs",
+            "attention. LAG is how many blocks it lacks, and the age of the oldest. CLOCK is how far its clock is",
+            "ahead (+) or behind (-) if that is 100 ms or more. ERASURES is 'pending' while its disk may still hold",
+            "an erased value.",
             "",
             "Examples:",
             "  blockdb-cli --url http://127.0.0.1:8080 cluster status",
@@ -43,6 +44,7 @@ final class ClusterStatusCommand extends BaseCommand {
             Column.time("last_heartbeat", "LAST HEARTBEAT"),
             Column.number("match_height", "HEIGHT"));
 
+    private static final Column LAG = Column.text("lag_blocks", "LAG");
     private static final Column CLOCK = Column.text("clock_offset_ms", "CLOCK");
     private static final Column ERASURES = Column.text("holds_erased_values", "ERASURES");
 
@@ -86,7 +88,10 @@ final class ClusterStatusCommand extends BaseCommand {
 
     private void print(List<Map<?, ?>> members) throws IOException {
         List<Column> columns = new ArrayList<>(MEMBERS);
-        if (members.stream().anyMatch(member -> Math.abs(offset(member)) >= OFFSET_SHOWN_MILLIS)) {
+        if (members.stream().anyMatch(member -> number(member, LAG.name()) > 0)) {
+            columns.add(LAG);
+        }
+        if (members.stream().anyMatch(member -> Math.abs(number(member, CLOCK.name())) >= OFFSET_SHOWN_MILLIS)) {
             columns.add(CLOCK);
         }
         if (members.stream().anyMatch(ClusterStatusCommand::holdsErased)) {
@@ -96,17 +101,26 @@ final class ClusterStatusCommand extends BaseCommand {
             for (Map<?, ?> member : members) {
                 @Nullable Object[] cells = cells(member, columns);
                 for (int i = MEMBERS.size(); i < cells.length; i++) {
-                    cells[i] = columns.get(i).equals(CLOCK)
-                            ? String.format(Locale.ROOT, "%+.1f s", offset(member) / 1000.0)
-                            : holdsErased(member) ? "pending" : "done";
+                    cells[i] = text(member, columns.get(i));
                 }
                 rows.add(cells);
             }
         }
     }
 
-    private static long offset(Map<?, ?> member) {
-        return member.get(CLOCK.name()) instanceof Number millis ? millis.longValue() : 0;
+    private static String text(Map<?, ?> member, Column column) {
+        long number = number(member, column.name());
+        if (column.equals(LAG)) {
+            return number == 0 ? "none" : String.format(Locale.ROOT, "%d (%.1f s)", number, number(member, "lag_ms") / 1000.0);
+        }
+        if (column.equals(CLOCK)) {
+            return String.format(Locale.ROOT, "%+.1f s", number / 1000.0);
+        }
+        return holdsErased(member) ? "pending" : "done";
+    }
+
+    private static long number(Map<?, ?> member, String field) {
+        return member.get(field) instanceof Number number ? number.longValue() : 0;
     }
 
     private static boolean holdsErased(Map<?, ?> member) {

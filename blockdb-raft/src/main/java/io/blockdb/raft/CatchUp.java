@@ -137,7 +137,8 @@ final class CatchUp {
         }
     }
 
-    private static long blocks(Engine engine) {
+    /** Number of blocks of a ledger. */
+    static long blocks(Engine engine) {
         LedgerPoint head = engine.head();
         return head == null ? 0 : head.blocks();
     }

@@ -83,7 +83,8 @@ final class LogPurge {
         return (start >= 0 && start <= index) || LogFiles.haveEntryUpTo(division.getRaftStorage(), index);
     }
 
-    private @Nullable AppliedPoint erased() {
+    /** As {@link LedgerStateMachine#erased}. */
+    @Nullable AppliedPoint erased() {
         LedgerStateMachine machine = stateMachine.get();
         return machine == null ? null : machine.erased();
     }

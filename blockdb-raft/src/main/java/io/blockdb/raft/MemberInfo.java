@@ -1,5 +1,10 @@
 package io.blockdb.raft;
 
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.Engine;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.apache.ratis.server.RaftServer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.ByteReader;
@@ -43,6 +48,29 @@ record MemberInfo(
         boolean holdsErased,
         long erasedBlocks) {
     private static final int VERSION = 1;
+
+    /** What this member says now. */
+    static MemberInfo of(MemberConfig config, Group group, Engine engine, LogPurge purge) {
+        LedgerPoint head = engine.head();
+        RaftServer.Division division = group.division();
+        AppliedPoint erased = purge.erased();
+        return new MemberInfo(
+                config.nodeId(),
+                config.raftAddress(),
+                config.httpAddress(),
+                division == null ? null : division.getGroup().getGroupId().getUuid(),
+                // Ratis has no role for a moment while it starts.
+                division == null ? "" : Objects.toString(division.getInfo().getCurrentRole(), ""),
+                Objects.toString(group.leader(), ""),
+                group.term(),
+                group.peers().stream().map(peer -> peer.getId().toString()).collect(Collectors.joining(" ")),
+                Objects.toString(engine.ledgerId(), ""),
+                head == null ? 0 : head.blocks(),
+                head == null ? "" : head.lastHash().toString(),
+                config.options().environment().clock().micros(),
+                engine.pendingErasures() > 0 || purge.holdsErased(),
+                erased == null ? 0 : erased.blocks());
+    }
 
     /** Whether it leads its group. */
     boolean leads() {

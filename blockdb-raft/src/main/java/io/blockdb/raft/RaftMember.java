@@ -417,7 +417,7 @@ public final class RaftMember implements AutoCloseable {
         /** Waits until this member has the blocks that another one has signed. */
         private Checkpoint awaitBlocks(Checkpoint signed) {
             long begin = System.nanoTime();
-            while (blocks(database.engine()) < signed.treeSize() && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
+            while (CatchUp.blocks(database.engine()) < signed.treeSize() && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
                 LockSupport.parkNanos(COSIGN_STEP_NANOS);
             }
             return signed;
@@ -428,47 +428,17 @@ public final class RaftMember implements AutoCloseable {
             LedgerStateMachine machine = stateMachine;
             AppliedPoint point = machine == null ? null : machine.applied();
             Engine engine = database.engine();
-            CatchUp.send(engine, fromHeight, point == null ? new AppliedPoint(0, -1, blocks(engine)) : point, sink);
+            CatchUp.send(engine, fromHeight, point == null ? new AppliedPoint(0, -1, CatchUp.blocks(engine)) : point, sink);
         }
     }
 
-    private static long blocks(Engine engine) {
-        LedgerPoint head = engine.head();
-        return head == null ? 0 : head.blocks();
-    }
+    
 
     private MemberInfo info() {
-        Engine engine = database.engine();
-        LedgerPoint head = engine.head();
-        RaftServer.Division division = group.division();
-        String leader = group.leader();
-        AppliedPoint erased = erased();
-        return new MemberInfo(
-                config.nodeId(),
-                config.raftAddress(),
-                config.httpAddress(),
-                division == null ? null : division.getGroup().getGroupId().getUuid(),
-                // Ratis has no role for a moment while it starts.
-                division == null ? "" : Objects.toString(division.getInfo().getCurrentRole(), ""),
-                leader == null ? "" : leader,
-                group.term(),
-                String.join(
-                        " ",
-                        group.peers().stream()
-                                .map(peer -> peer.getId().toString())
-                                .toList()),
-                String.valueOf(engine.ledgerId() == null ? "" : engine.ledgerId()),
-                head == null ? 0 : head.blocks(),
-                head == null ? "" : head.lastHash().toString(),
-                options.environment().clock().micros(),
-                engine.pendingErasures() > 0 || purge.holdsErased(),
-                erased == null ? 0 : erased.blocks());
+        return MemberInfo.of(config, group, database.engine(), purge);
     }
 
-    private @Nullable AppliedPoint erased() {
-        LedgerStateMachine machine = stateMachine;
-        return machine == null ? null : machine.erased();
-    }
+    
 
     // ---- What the server and programs use
 
@@ -522,6 +492,19 @@ public final class RaftMember implements AutoCloseable {
     /** How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had. */
     public long lagMillis() {
         return reads.lagMillis();
+    }
+
+    /** Age of the block at a height, or of this member's newest block if that is lower; 0 if it cannot be read. */
+    public long ageMillis(long height) {
+        Engine engine = database.engine();
+        long blocks = Math.min(height + 1, CatchUp.blocks(engine));
+        try {
+            long now = options.environment().clock().micros();
+            return blocks == 0 ? 0 : Math.max(0, now - engine.pointAt(blocks).timestamp()) / 1000;
+        } catch (IOException e) {
+            LOG.debug("block {} cannot be read", blocks - 1, e);
+            return 0;
+        }
     }
 
     /** Whether this member leads the cluster and takes proposals. */

@@ -49,6 +49,9 @@ final class ClusterResource {
                 json.writeStringField("state", member.state());
                 json.writeNumberField("last_heartbeat", member.lastHeartbeat());
                 json.writeNumberField("match_height", member.matchHeight());
+                json.writeStringField("match_hash", member.headHash());
+                json.writeNumberField("lag_blocks", member.lagBlocks());
+                json.writeNumberField("lag_ms", member.lagMillis());
                 json.writeNumberField("clock_offset_ms", member.clockOffset());
                 json.writeBooleanField("holds_erased_values", member.holdsErased());
                 json.writeEndObject();

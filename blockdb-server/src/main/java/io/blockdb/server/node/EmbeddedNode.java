@@ -142,6 +142,7 @@ public final class EmbeddedNode extends LocalNode {
         BlockDb held = keeper.isStopped() ? null : keeper.held();
         LedgerPoint head = held == null ? null : held.engine().head();
         long height = head == null ? 0 : head.blocks() - 1;
+        String headHash = head == null ? "" : head.lastHash().toString();
         return new ClusterStatus(
                 ledgerName,
                 nodeId,
@@ -152,12 +153,10 @@ public final class EmbeddedNode extends LocalNode {
                         nodeId,
                         address,
                         "Leader",
-                        Environment.system().clock().micros(),
-                        height,
-                        0,
+                        Environment.system().clock().micros(), height, headHash, 0, 0, 0,
                         held != null && held.engine().pendingErasures() > 0)),
                 height,
-                head == null ? "" : head.lastHash().toString());
+                headHash);
     }
 
     @Override

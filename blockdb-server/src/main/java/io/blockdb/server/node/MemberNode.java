@@ -246,24 +246,26 @@ public final class MemberNode extends LocalNode {
         List<MemberStatus> members = held.members();
         MemberStatus self = members.get(0);
         long now = options.environment().clock().micros();
+        long longest = members.stream().mapToLong(MemberStatus::blocks).max().orElse(0);
         return new ClusterStatus(
                 options.ledgerName(),
                 nodeId(),
                 state(self),
                 self.term(),
                 self.leaderId(),
-                members.stream().map(each -> member(each, now)).toList(),
+                members.stream().map(each -> member(held, each, longest, now)).toList(),
                 Math.max(0, self.blocks() - 1),
                 self.headHash());
     }
 
-    private static ClusterStatus.Member member(MemberStatus status, long now) {
+    private static ClusterStatus.Member member(RaftMember own, MemberStatus status, long longest, long now) {
+        long lag = longest - status.blocks();
         return new ClusterStatus.Member(
                 status.nodeId(),
                 status.httpAddress().isEmpty() ? status.raftAddress() : status.httpAddress(),
                 state(status),
                 status.lastContactMillis() < 0 ? 0 : now - TimeUnit.MILLISECONDS.toMicros(status.lastContactMillis()),
-                Math.max(0, status.blocks() - 1),
+                Math.max(0, status.blocks() - 1), status.headHash(), lag, lag == 0 ? 0 : own.ageMillis(status.blocks()),
                 status.clockOffsetMillis(),
                 status.holdsErased());
     }

@@ -1,5 +1,10 @@
 package io.blockdb.cli;
 
+import io.blockdb.client.wire.JsonTree;
+import java.io.InputStream;
+import java.net.URI;
+import java.util.Map;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.blockdb.client.BlockDbClient;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -121,7 +126,8 @@ final class ClusterMember implements AutoCloseable {
                         value)
                 .redirectErrorStream(true)
                 .redirectOutput(log().toFile());
-        builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m");
+        // The second compiler would take half of the processor time of these short lives.
+        builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m -XX:TieredStopAtLevel=1");
         process = builder.start();
     }
 
@@ -153,6 +159,20 @@ final class ClusterMember implements AutoCloseable {
     void kill() {
         if (process != null) {
             process.destroyForcibly().onExit().join();
+        }
+    }
+
+    /** Sends it a signal such as {@code STOP} or {@code CONT}. */
+    void signal(String name) throws IOException, InterruptedException {
+        assertEquals(0, new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid()).start().waitFor());
+    }
+
+    /** Its answer to {@code GET /cluster/status}; empty if it gives none. */
+    Map<?, ?> status() {
+        try (InputStream in = URI.create(url() + "/cluster/status").toURL().openStream()) {
+            return JsonTree.parse(in.readAllBytes());
+        } catch (IOException e) {
+            return Map.of();
         }
     }
 

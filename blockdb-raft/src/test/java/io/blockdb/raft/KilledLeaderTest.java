@@ -1,5 +1,9 @@
 package io.blockdb.raft;
 
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.CannotSignException;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -46,10 +50,42 @@ class KilledLeaderTest {
         }
     }
 
+    /** The followers would wait for an hour, so only the refused connection can start the election. */
+    @Test
+    @Tag("once")
+    void theElectionDoesNotWaitForItsTimeout() throws IOException {
+        try (Members members = new Members(root, "a", "b", "c")) {
+            Process leader = process(members, "a");
+            try {
+                for (String name : List.of("b", "c")) {
+                    members.start(members.config(name, members.peersOf(name), false).withTimes(MemberTimes.of(Duration.ofHours(1))));
+                }
+                for (String name : List.of("b", "c")) {
+                    // Its key is the last thing that a new member writes.
+                    Members.await(name + " signs", () -> signs(members.database(name)));
+                }
+                members.assertIdentical();
+            } finally {
+                leader.destroyForcibly().onExit().join();
+            }
+
+            members.database(members.leader()).put(Members.bytes("after"), Members.bytes("the election"));
+            members.assertIdentical();
+        }
+    }
+
+    private static boolean signs(BlockDb database) throws IOException {
+        try {
+            return database.checkpoint().treeSize() > 0;
+        } catch (CannotSignException e) {
+            return false;
+        }
+    }
+
     private static Process process(Members members, String name) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx300m",
+                "-Xmx300m", "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
                 MemberProcess.class.getName(),

@@ -1,0 +1,204 @@
+package io.blockdb.raft;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.TablePolicy;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static io.blockdb.raft.Members.bytes;
+
+import io.blockdb.db.Batch;
+import io.blockdb.db.OutcomeUnknownException;
+import org.junit.jupiter.api.Tag;
+
+/** A member comes back after a fault, and every write is in the ledger once. */
+@Timeout(180)
+@Tag("once")
+class RecoveryTest {
+
+    private static final TableName ACCOUNTS = TableName.of("accounts");
+    private static final byte[] KEY = bytes("ada");
+
+    @TempDir
+    private Path root;
+
+    private static void createTable(Members members) throws IOException {
+        members.database("a").createTable(ACCOUNTS, TablePolicy.VERSIONED, false);
+    }
+
+    private static void put(Members members, String member, String value) throws IOException {
+        members.database(member).put(ACCOUNTS, KEY, bytes(value));
+    }
+
+    private static int revisions(Members members, String member) throws IOException {
+        BlockDb database = members.database(member);
+        members.member(member).awaitCurrent().join();
+        return database.history(ACCOUNTS, KEY).size();
+    }
+
+    /** Ratis fails the requests of a leader that steps down, although the next leader commits them. */
+    @Test
+    void aWriteOfALeaderThatStepsDownIsNotRepeated() throws Exception {
+        try (Members members = new Members(root, "a", "b")) {
+            members.startAll();
+            createTable(members);
+            String leader = members.leader();
+            String follower = members.follower();
+            FutureTask<Boolean> write = new FutureTask<>(() -> {
+                try {
+                    put(members, leader, "once");
+                    return true;
+                } catch (OutcomeUnknownException | ReadOnlyException e) {
+                    return false;
+                }
+            });
+            members.member(follower).group().suspend();
+            new Thread(write).start();
+            Members.await("the leader steps down", () -> !members.member(leader).isLeader());
+
+            members.stop(follower);
+            members.start(follower);
+
+            boolean acknowledged = write.get();
+            int revisions = revisions(members, follower);
+            assertTrue(revisions == 1 || (revisions == 0 && !acknowledged), revisions + " revisions");
+        }
+    }
+
+    /** That happens if a transfer of blocks breaks off, and the next leader still has the entries. */
+    @Test
+    void entriesWhoseBlocksWereFetchedAreNotAppliedAgain() throws IOException {
+        try (Members members = Members.formed(root);
+                Channels channels = new Channels(null)) {
+            createTable(members);
+            String leader = members.leader();
+            String follower = members.follower();
+            LedgerStateMachine machine = (LedgerStateMachine) division(members, follower).getStateMachine();
+
+            machine.append(ledger -> {
+                put(members, leader, "first");
+                put(members, leader, "second");
+                CatchUp.fetch(channels, members.address(leader), List.of(), ledger, machine::append);
+            });
+
+            put(members, leader, "third");
+            Members.await("the log is applied", () -> Arrays.equals(bytes("third"), members.database(follower).get(ACCOUNTS, KEY)));
+            assertEquals(3, revisions(members, follower));
+            members.assertIdentical();
+        }
+    }
+
+    @Test
+    void aMemberBehindThePurgedLogFetchesTheLargestBlock() throws IOException {
+        try (Members members = Members.formed(root)) {
+            createTable(members);
+            String away = members.follower();
+            members.stop(away);
+            byte[] largest = new byte[Batch.BYTES_MAX - KEY.length];
+            new Random(1).nextBytes(largest);
+            members.database(members.follower()).put(ACCOUNTS, KEY, largest);
+            for (String name : members.running.keySet()) {
+                purge(members, name);
+            }
+
+            members.start(away);
+
+            assertArrayEquals(largest, members.database(away).get(ACCOUNTS, KEY));
+            put(members, away, "after");
+            members.assertIdentical();
+        }
+    }
+
+    private static void purge(Members members, String name) throws IOException {
+        members.member(name).awaitCurrent().join();
+        RaftLog log = division(members, name).getRaftLog();
+        long last = log.getLastCommittedIndex();
+        OpenLogFile.close(log, last);
+        members.database(name).put(bytes("purged on " + name), KEY);
+        members.member(name).group().compactLog();
+        Members.await("the log is purged", () -> log.getStartIndex() > last);
+    }
+
+    @Test
+    void aDamagedRaftLogIsNamedAndTheAdviceWorks() throws IOException {
+        try (Members members = Members.formed(root)) {
+            createTable(members);
+            String damaged = members.follower();
+            put(members, damaged, "rots in the log");
+            put(members, damaged, "stays");
+            members.stop(damaged);
+            Path raft = members.directory(damaged).resolve("raft");
+            flip(raft, "rots in the log");
+
+            IOException refused = assertThrows(IOException.class, () -> members.start(damaged));
+            assertTrue(refused.getMessage().contains("If a file in " + raft + " is damaged"), refused.getMessage());
+            Files.move(raft, root.resolve("away"));
+            members.start(damaged);
+
+            assertEquals(2, revisions(members, damaged));
+            members.assertIdentical();
+        }
+    }
+
+    @Test
+    void aDamagedBlockOfTheLeaderIsFetchedFromAnotherMember() throws IOException {
+        try (Members members = Members.formed(root)) {
+            createTable(members);
+            put(members, "b", "rots in a ledger");
+            put(members, "a", "stays");
+            members.database("a").engine().sync();
+            flip(members.directory("a").resolve("ledger"), "rots in a ledger");
+            assertFalse(members.database("a").verify((done, total, blocks) -> {}).valid());
+
+            for (String name : List.of("c", "a")) {
+                members.stop(name);
+                members.wipe(name);
+                members.start(name);
+                assertEquals(2, revisions(members, name));
+            }
+
+            members.assertIdentical();
+        }
+    }
+
+    private static RaftServer.Division division(Members members, String name) {
+        return Objects.requireNonNull(members.member(name).group().division());
+    }
+
+    /** Changes one bit of a text in the files of a directory. */
+    private static void flip(Path directory, String text) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                int at = Files.readString(file, StandardCharsets.ISO_8859_1).indexOf(text);
+                if (at >= 0) {
+                    try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
+                        open.seek(at);
+                        open.write(text.charAt(0) ^ 1);
+                    }
+                    return;
+                }
+            }
+        }
+        throw new AssertionError("no file in " + directory + " has '" + text + "'");
+    }
+}

@@ -1,0 +1,118 @@
+package io.blockdb.server.node;
+
+import io.blockdb.server.config.ServerConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import io.blockdb.server.security.tls.Identity;
+import io.blockdb.server.security.tls.TlsException;
+import io.blockdb.server.config.Exposure;
+import javax.net.ssl.SSLParameters;
+
+/** Members that prove themselves with certificates. */
+@Timeout(180)
+class MemberCertificatesTest {
+
+    @TempDir
+    private static Path files;
+
+    private static Identity member;
+    private static Identity stranger;
+
+    @TempDir
+    private Path data;
+
+    @BeforeAll
+    static void makeCertificates() throws Exception {
+        member = Identity.make(files, "EC", "member");
+        stranger = Identity.make(files, "EC", "stranger");
+        member.writeCertificate(files.resolve("member.pem"));
+        member.writeKey(files.resolve("member.key"));
+        stranger.writeCertificate(files.resolve("stranger.pem"));
+        stranger.writeKey(files.resolve("stranger.key"));
+    }
+
+    private Map<String, String> settings(String node, String identity, int port, String peer) {
+        return new HashMap<>(Map.of(
+                "database.data_dir", data.resolve(node).toString(),
+                "cluster.node_id", node,
+                "cluster.raft_port", Integer.toString(port),
+                "cluster.peers", peer,
+                "cluster.certificate", files.resolve(identity + ".pem").toString(),
+                "cluster.key", files.resolve(identity + ".key").toString(),
+                "cluster.ca", files.resolve("member.pem").toString()));
+    }
+
+    private static MemberNode start(Map<String, String> settings) {
+        ServerConfig config = ServerConfig.of(settings);
+        return MemberNode.start(config, config.options());
+    }
+
+    @Test
+    void membersFormAClusterAndStrangersGetNoAnswer() throws Exception {
+        int first;
+        int second;
+        try (ServerSocket one = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                ServerSocket two = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            first = one.getLocalPort();
+            second = two.getLocalPort();
+        }
+        try (MemberNode a = start(settings("a", "member", first, "b:127.0.0.1:1:" + second));
+                MemberNode b = start(settings("b", "member", second, "a:127.0.0.1:1:" + first))) {
+            a.awaitOpen();
+            b.awaitOpen();
+
+            assertEquals(a.ledgerId(), b.ledgerId());
+            assertTrue(isAnswered(member, first));
+            assertFalse(isAnswered(stranger, first));
+            assertFalse(isAnswered(null, first));
+        }
+    }
+
+    /** A server of HTTP/2 speaks first. */
+    private static boolean isAnswered(@Nullable Identity caller, int port) throws Exception {
+        try (SSLSocket socket = (SSLSocket) Identity.client(caller, List.of(member)).getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port)) {
+            SSLParameters parameters = socket.getSSLParameters();
+            parameters.setApplicationProtocols(new String[] {"h2"});
+            socket.setSSLParameters(parameters);
+            return socket.getInputStream().read() >= 0;
+        } catch (IOException refused) {
+            return false;
+        }
+    }
+
+    @Test
+    void aCertificateOfAnotherAuthorityIsNamedAtTheStart() {
+        ServerConfig config = ServerConfig.of(settings("a", "stranger", 2, "b:127.0.0.1:1"));
+
+        TlsException refused = assertThrows(TlsException.class, () -> MemberSettings.of(config, config.options()));
+
+        assertTrue(refused.getMessage().contains("stranger.pem"), refused.getMessage());
+        assertTrue(refused.getMessage().contains("from an authority in"), refused.getMessage());
+    }
+
+    @Test
+    void onlyAllThreeFilesProtectThePort() throws IOException {
+        Map<String, String> settings = settings("a", "member", 2, "b:127.0.0.1:1");
+        assertFalse(Exposure.of(ServerConfig.of(settings)).clustered());
+
+        settings.remove("cluster.ca");
+
+        Exception refused = assertThrows(IllegalArgumentException.class, () -> ServerConfig.of(settings));
+        assertTrue(refused.getMessage().contains("needs cluster.ca as well"), refused.getMessage());
+    }
+}

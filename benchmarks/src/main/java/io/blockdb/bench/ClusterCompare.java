@@ -1,5 +1,6 @@
 package io.blockdb.bench;
 
+import org.jspecify.annotations.Nullable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +24,7 @@ final class ClusterCompare implements Callable<Integer> {
     /** Keys that gets choose from. */
     private static final int KEYS_READ = 20_000;
 
+    private static final int WARMUP_ROUNDS = 6;
     private static final double SYNC_SECONDS_MAX = 20;
 
     @Option(names = "--etcd", defaultValue = "", description = "The program etcd; default: the one on the PATH.")
@@ -48,16 +50,19 @@ final class ClusterCompare implements Callable<Integer> {
 
     @Option(
             names = "--warmup",
-            defaultValue = "20",
-            description = "Seconds of puts before the first round; gets take half as long (default ${DEFAULT-VALUE}).")
+            defaultValue = "180",
+ description = "Seconds in which the JVMs compile before the first round (default ${DEFAULT-VALUE}).")
     private double warmup;
 
     @Option(names = "--kills", defaultValue = "20", description = "Leaders to kill (default ${DEFAULT-VALUE}).")
     private int kills;
 
+    @Option(names = "--behind", defaultValue = "1000", description = "Megabytes that a follower misses (default ${DEFAULT-VALUE}).")
+    private int behind;
+
     @Option(
             names = "--minutes",
-            defaultValue = "9",
+            defaultValue = "20",
             description = "After this time nothing new is measured (default ${DEFAULT-VALUE}).")
     private double minutes;
 
@@ -81,6 +86,7 @@ final class ClusterCompare implements Callable<Integer> {
 
     private final List<ClusterMeasurement> measurements = new ArrayList<>();
     private final Map<String, List<Double>> leaderKills = new TreeMap<>();
+    private @Nullable FollowerReturn followerReturn;
     private int sets;
     private long deadline;
 
@@ -108,7 +114,7 @@ final class ClusterCompare implements Callable<Integer> {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> both.forEach(ClusterCompare::stop)));
             complete = compare(both);
         }
-        ResultFiles.write(out, new ClusterResults(machine, parameters(rival), measurements, leaderKills));
+        ResultFiles.write(out, new ClusterResults(machine, parameters(rival), measurements, leaderKills, followerReturn));
         Directories.delete(directory);
         if (!complete) {
             System.err.println("The time was over before everything was measured.");
@@ -150,6 +156,10 @@ final class ClusterCompare implements Callable<Integer> {
                 }
             }
         }
+        if (behind > 0) {
+            followerReturn = FollowerReturn.measure(both.get(1), ClusterEntries.fresh(++sets), behind);
+            print("%s%n", followerReturn);
+        }
         for (int kill = 1; kill <= kills; kill++) {
             for (ClusterMembers members : inOrder(both, kill)) {
                 if (System.nanoTime() > deadline) {
@@ -175,9 +185,13 @@ final class ClusterCompare implements Callable<Integer> {
         int set = ++sets;
         new ClusterLoad(members, ClusterWork.BATCH, ClusterEntries.fresh(set))
                 .send(members.addresses(), ClusterKind.MEMBERS, KEYS_READ / ClusterWork.BATCH.entries());
-        run(members, ClusterStep.PUT_ALL_16, 0, set, warmup / 2);
-        run(members, ClusterStep.PUT_LEADER_64, 0, set, warmup / 2);
-        run(members, ClusterStep.GET_LINEARIZABLE_64, 0, set, warmup / 2);
+        // etcd is compiled already.
+        double each = (members.kind() == ClusterKind.ETCD ? warmup / 10 : warmup) / WARMUP_ROUNDS / steps.size();
+        for (int round = 0; round < WARMUP_ROUNDS; round++) {
+            for (ClusterStep step : steps) {
+                run(members, step, 0, set, each);
+            }
+        }
         return set;
     }
 

@@ -20,13 +20,14 @@ final class ClusterConnection implements AutoCloseable {
     private final SocketChannel channel;
     private final ClusterExchange exchange;
     private final ByteBuffer in = ByteBuffer.allocate(BUFFER_BYTES);
-    private final ByteBuffer out = ByteBuffer.allocate(BUFFER_BYTES);
+    private final ByteBuffer out;
     private long asked;
 
     /** Connects. The connection is the attachment of its key in the selector. */
-    ClusterConnection(InetSocketAddress member, ClusterExchange exchange, Selector selector) throws IOException {
+    ClusterConnection(InetSocketAddress member, ClusterKind kind, ClusterWork work, Selector selector) throws IOException {
         this.channel = SocketChannel.open(member);
-        this.exchange = exchange;
+        this.exchange = kind.exchange(work);
+        this.out = ByteBuffer.allocate(BUFFER_BYTES + (work == ClusterWork.MEGABYTE ? 1 << 20 : 0));
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
         channel.configureBlocking(false);
         channel.register(selector, SelectionKey.OP_READ, this);
@@ -57,7 +58,7 @@ final class ClusterConnection implements AutoCloseable {
         return answer;
     }
 
-    /** One request fits into the socket's buffer, so this does not wait. */
+    /** A request that is measured fits into the socket's buffer, so this does not wait. */
     private void send() throws IOException {
         out.flip();
         while (out.hasRemaining()) {

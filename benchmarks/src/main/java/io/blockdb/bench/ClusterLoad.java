@@ -89,7 +89,7 @@ final class ClusterLoad {
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < connections; i++) {
                 open.add(new ClusterConnection(
-                        targets.get(i % targets.size()), members.kind().exchange(work), selector));
+                        targets.get(i % targets.size()), members.kind(), work, selector));
             }
             for (ClusterConnection connection : open) {
                 ask(connection);

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 /**
  * The processes of one cluster on the loopback.
  *
- * <p>Threading: {@link #close} may be called from any thread, the rest from one.
+ * <p>Threading: {@link #close} and {@link #processorNanos} may be called from any thread, the rest from one.
  */
 final class ClusterMembers implements AutoCloseable {
     private static final long START_NANOS = 180_000_000_000L;
@@ -132,7 +132,7 @@ final class ClusterMembers implements AutoCloseable {
     }
 
     /** Processor time of each member since its start, in nanoseconds. */
-    long[] processorNanos() {
+    synchronized long[] processorNanos() {
         return processes.stream()
                 .mapToLong(process ->
                         process.info().totalCpuDuration().map(Duration::toNanos).orElse(0L))

@@ -1,5 +1,6 @@
 package io.blockdb.bench;
 
+import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
 
@@ -10,9 +11,10 @@ import java.util.Map;
  * @param parameters how they were measured
  * @param measurements one for each system, step and round
  * @param leaderKills milliseconds from the death of a leader to the next acknowledged write, by system
+ * @param followerReturn how a follower caught up; null if that was not measured
  */
 record ClusterResults(
         Machine machine,
         Map<String, String> parameters,
         List<ClusterMeasurement> measurements,
-        Map<String, List<Double>> leaderKills) {}
+        Map<String, List<Double>> leaderKills, @Nullable FollowerReturn followerReturn) {}

@@ -11,6 +11,9 @@ final class ClusterTables {
     private static final double KILL_MEDIAN_MUST = 1_000;
     private static final double KILL_MEDIAN_GOAL = 700;
     private static final double KILL_MAX_MUST = 2_000;
+    private static final double RETURN_MUST = 50;
+    private static final double RETURN_GOAL = 150;
+    private static final double KEPT_MUST = 0.7;
 
     private ClusterTables() {}
 
@@ -28,15 +31,16 @@ final class ClusterTables {
                 - Both have their defaults and write durably before they answer. Only the size at which etcd refuses writes is raised.
                 - Keys have 16 bytes, are put once and come in no order. Values have 100 bytes, half of them random. Gets choose from
                   20,000 keys. A batch is a transaction of 100 puts in etcd.
-                - The systems take turns at each step, %s s each after a warm-up, in %s rounds. The other one only sends
-                  heartbeats then. Ratios are taken within a round.
+                - The systems take turns at each step, %s s each in %s rounds. The other one only sends heartbeats then.
+                  Ratios are taken within a round.
+                - Before that, BlockDB runs all steps for %s s, so that its JVMs compile them, and etcd for a tenth of that.
                 """.formatted(
                         how.getOrDefault("label", ""),
                         how.getOrDefault("etcd", ""),
                         machine.cpu(),
                         machine.cores(),
                         how.getOrDefault("seconds", "?").replaceFirst("\\.0$", ""),
-                        how.getOrDefault("rounds", "?")));
+                        how.getOrDefault("rounds", "?"), how.getOrDefault("warmup", "?").replaceFirst("\\.0$", "")));
         page.table(List.of("what", "measured as", "must", "goal", "measured", "verdict"), goals(results));
         page.block("Medians of the rounds. Times are those of a request. Processor time is that of a process for each"
                 + " entry put or read, including the kernel's work for it.");
@@ -76,6 +80,14 @@ final class ClusterTables {
         rows.add(row(what, "longest, ms", kills, kills.max(), KILL_MAX_MUST, KILL_MAX_MUST, true));
         Spread rival = kills(results, ClusterKind.ETCD);
         rows.add(List.of(what + ", etcd", "ms", "–", "–", rival.text(Figures::number), "–"));
+        FollowerReturn back = results.followerReturn();
+        if (back != null) {
+            String follower = "a follower that lacks " + Figures.number(back.megabytes()) + " MB of values, from its start until it serves";
+            double speed = back.megabytes() / back.seconds();
+            double kept = back.putsMeanwhile() / back.putsBefore();
+            rows.add(row(follower, "MB/s", new Spread(List.of(speed)), speed, RETURN_MUST, RETURN_GOAL, false));
+            rows.add(row("puts meanwhile", "ratio to before", new Spread(List.of(kept)), kept, KEPT_MUST, KEPT_MUST, false));
+        }
         return rows;
     }
 

@@ -5,6 +5,8 @@ enum ClusterWork {
     PUT(1),
     /** Puts 100 entries at once: all or none. */
     BATCH(100),
+    /** Puts 100 values of 10,000 bytes at once. Only BlockDB is asked for that. */
+    MEGABYTE(100),
     /** Puts two entries if two keys are absent. */
     TRANSACTION(2),
     /** Gets a key with everything that was acknowledged before. */

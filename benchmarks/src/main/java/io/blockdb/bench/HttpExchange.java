@@ -16,11 +16,11 @@ final class HttpExchange implements ClusterExchange {
 
     HttpExchange(ClusterWork work) {
         this.template = switch (work) {
-            case PUT -> post("/api/v1/put", put(new RequestTemplate()));
-            case BATCH -> {
+            case PUT -> post("/api/v1/put", put(new RequestTemplate(), 1));
+            case BATCH, MEGABYTE -> {
                 RequestTemplate body = new RequestTemplate().text("{\"operations\":[");
                 for (int i = 0; i < work.entries(); i++) {
-                    put(body.text(i == 0 ? "" : ","));
+                    put(body.text(i == 0 ? "" : ","), work == ClusterWork.BATCH ? 1 : 100);
                 }
                 yield post("/api/v1/batch", body.text("]}"));
             }
@@ -40,8 +40,12 @@ final class HttpExchange implements ClusterExchange {
         };
     }
 
-    private static RequestTemplate put(RequestTemplate body) {
-        return body.text("{\"key\":\"").key().text("\",\"value\":\"").value().text("\"}");
+    private static RequestTemplate put(RequestTemplate body, int valuesInOne) {
+        body.text("{\"key\":\"").key().text("\",\"value\":\"");
+        for (int i = 0; i < valuesInOne; i++) {
+            body.value();
+        }
+        return body.text("\"}");
     }
 
     private static RequestTemplate post(String path, RequestTemplate body) {

@@ -54,7 +54,7 @@ final class LeaderKill {
                 if (now - begun >= open.size() * INTERVAL_NANOS) {
                     ClusterConnection connection = new ClusterConnection(
                             survivors.get(open.size() % survivors.size()),
-                            members.kind().exchange(ClusterWork.PUT),
+                            members.kind(), ClusterWork.PUT,
                             selector);
                     open.add(connection);
                     connection.ask(entries);

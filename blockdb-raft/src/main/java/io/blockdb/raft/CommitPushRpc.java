@@ -1,5 +1,8 @@
 package io.blockdb.raft;
 
+import java.io.IOException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -56,11 +59,16 @@ public final class CommitPushRpc implements RpcType {
         private static final String KEY = "blockdb.demand";
         private static final long LASTS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+        private final Set<LogAppender> appenders = ConcurrentHashMap.newKeySet();
         private volatile long notedAt = System.nanoTime();
 
         /** A follower has asked for a write or a read. */
         void note() {
+            boolean begins = !exists();
             notedAt = System.nanoTime();
+            if (begins) {
+                appenders.forEach(LogAppender::notifyLogAppender);
+            }
         }
 
         private boolean exists() {
@@ -127,6 +135,16 @@ public final class CommitPushRpc implements RpcType {
                     && getFollower().getMatchIndex() >= committed
                     && !hasPendingDataRequests()
                     && !hasAppendEntries();
+        }
+
+        @Override
+        public void run() throws IOException {
+            demand.appenders.add(this);
+            try {
+                super.run();
+            } finally {
+                demand.appenders.remove(this);
+            }
         }
 
         @Override

@@ -161,6 +161,7 @@ public final class RaftMember implements AutoCloseable {
         LedgerStateMachine machine = new LedgerStateMachine(
                 database.engine(), options.environment().clock(), directory, threads.decoders, new Applying());
         stateMachine = machine;
+        reads.reached(-1);
         return machine;
     }
 

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -272,7 +273,7 @@ final class ClusterFaultsIT {
     private static List<Long> history(BlockDbClient client, Key key) {
         List<Long> oldestFirst = new ArrayList<>();
         client.history(key).forEach(revision -> oldestFirst.add(Long.parseLong(revision.text())));
-        Collections.reverse(oldestFirst);
+        
         return oldestFirst;
     }
 }

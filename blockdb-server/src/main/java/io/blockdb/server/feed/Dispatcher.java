@@ -46,10 +46,13 @@ final class Dispatcher implements Runnable {
 
     private final ConcurrentLinkedQueue<Watcher> joining = new ConcurrentLinkedQueue<>();
     private final ConcurrentLinkedQueue<Watcher> leaving = new ConcurrentLinkedQueue<>();
-    private final Runnable bell = this::wake;
+    private final Runnable bell = this::published;
     private volatile boolean rung;
     private volatile @Nullable Thread asleep;
     private volatile boolean stopped;
+
+    /** Null while there are no watchers. Other threads only compare it with null. */
+    private volatile @Nullable FeedReader reader;
 
     // ---- Used only by the dispatcher's thread.
 
@@ -57,7 +60,6 @@ final class Dispatcher implements Runnable {
     private final List<Watcher> marked = new ArrayList<>();
     private final List<Watcher> overfull = new ArrayList<>();
     private @Nullable LedgerFeed feed;
-    private @Nullable FeedReader reader;
     /** Sequence number of the next entry to dispatch, while there is a reader. */
     private long next;
     /** The {@link EventId#block} for that position. */
@@ -101,6 +103,13 @@ final class Dispatcher implements Runnable {
     void stop() {
         stopped = true;
         wake();
+    }
+
+    /** Without watchers, a commit need not pay for waking this thread. */
+    private void published() {
+        if (reader != null) {
+            wake();
+        }
     }
 
     /** Never blocks, and does almost nothing while the dispatcher is awake. */

@@ -86,7 +86,7 @@ final class Command {
         ServerConfig config = loaded.config();
         Exposure exposure;
         try {
-            exposure = Exposure.of(config);
+            exposure = Exposure.of(new JoinFiles(config.database().dataDir()).applyTo(config));
         } catch (UnknownHostException e) {
             return fail(ExitCode.USAGE, "server.host: '" + config.server().host() + "' has no address");
         }
@@ -122,7 +122,7 @@ final class Command {
                 hangUp.does(new Reload(reader, loaded, logs, server)::run);
                 if (server.awaitOpen(stop, reason -> out.println("Not serving yet: " + reason))) {
                     facts(config, server, certificates);
-                    stop.join();
+                    server.runUntil(stop);
                     out.println("Stopping: finishing requests in progress");
                 } else {
                     out.println("Stopping: the database was not open yet; the next start continues opening it");
@@ -158,7 +158,7 @@ final class Command {
         }
         ClusterStatus cluster = server.node().cluster();
         out.println(
-                config.cluster().clustered()
+                server.isClustered()
                         ? "Cluster: " + cluster.nodeId() + ", one of "
                                 + cluster.members().size() + " members; "
                                 + (cluster.leader().isEmpty() ? "no leader now" : cluster.leader() + " leads")

@@ -1,36 +1,18 @@
 package io.blockdb.server;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.Clocks;
-import io.blockdb.db.Options;
-import io.blockdb.db.Timings;
-import io.blockdb.server.config.Exposure;
-import io.blockdb.server.config.FileHandles;
+import io.blockdb.server.config.FileFailure;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.feed.DatabaseSource;
-import io.blockdb.server.feed.Feed;
-import io.blockdb.server.feed.FeedLimits;
-import io.blockdb.server.http.BackupResource;
-import io.blockdb.server.http.HttpServer;
-import io.blockdb.server.http.Monitoring;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.TransactionResource;
-import io.blockdb.server.http.WatchResource;
-import io.blockdb.server.metrics.Metrics;
-import io.blockdb.server.metrics.Warnings;
-import io.blockdb.server.node.EmbeddedNode;
-import io.blockdb.server.node.MemberNode;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.redis.RedisServer;
-import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
 import java.io.IOException;
-import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -42,32 +24,21 @@ import org.jspecify.annotations.Nullable;
 public final class Server implements AutoCloseable {
     private static final long SAY_AFTER_MILLIS = 500;
 
-    private final Node node;
-    private final Feed feed;
-    private final TransactionResource transactions;
-    private final HttpServer http;
-    private final @Nullable RedisServer redis;
-    private final Metrics metrics;
-    private final Warnings warnings;
-    private final AtomicReference<@Nullable Certificates> shown;
+    private final ServerConfig config;
+    private final JoinFiles files;
+    private final CompletableFuture<IOException> failure = new CompletableFuture<>();
+    private volatile Serving serving;
 
-    private Server(
-            Node node,
-            Feed feed,
-            TransactionResource transactions,
-            HttpServer http,
-            @Nullable RedisServer redis,
-            Metrics metrics,
-            Warnings warnings,
-            AtomicReference<@Nullable Certificates> shown) {
-        this.node = node;
-        this.feed = feed;
-        this.transactions = transactions;
-        this.http = http;
-        this.redis = redis;
-        this.metrics = metrics;
-        this.warnings = warnings;
-        this.shown = shown;
+    @GuardedBy("this")
+    private @Nullable RedisServer redis;
+
+    @GuardedBy("this")
+    private boolean closed;
+
+    private Server(ServerConfig config, JoinFiles files, Serving serving) {
+        this.config = config;
+        this.files = files;
+        this.serving = serving;
     }
 
     /**
@@ -79,7 +50,7 @@ public final class Server implements AutoCloseable {
     public static Server start(ServerConfig config) throws IOException {
         Server server = listen(config);
         try {
-            server.node.awaitOpen();
+            server.node().awaitOpen();
             return server;
         } catch (IOException | RuntimeException | Error e) {
             try (server) {
@@ -95,80 +66,89 @@ public final class Server implements AutoCloseable {
      * @throws IOException if a certificate cannot be used
      */
     static Server listen(ServerConfig config) throws IOException {
-        InstantSource clock = Clocks.calendar();
-        Certificates certificates = Certificates.read(config.tls(), clock.instant());
-        Warnings warnings = new Warnings();
-        Exposure.of(config).warnings().forEach(warnings::raise);
-        warnOf(certificates, warnings);
-        FileHandles handles = FileHandles.of(config);
-        String tooFew = handles.warning(config);
-        if (tooFew != null) {
-            warnings.raise("file_handles", tooFew);
-        }
-        Timings timings = new Timings();
-        Node node = startNode(config, handles.options(config).withTimings(timings));
-        Metrics metrics = new Metrics(node, timings, warnings, Version.number());
-        Feed feed = new Feed(new DatabaseSource(node), FeedLimits.of(config.limits()));
-        feed.bindTo(metrics);
+        Certificates certificates = Certificates.read(config.tls(), Clocks.calendar().instant());
+        JoinFiles files = new JoinFiles(config.database().dataDir());
+        files.recover();
+        Server server = new Server(config, files, Serving.start(files.applyTo(config), certificates));
         try {
-            AtomicReference<@Nullable Certificates> shown = new AtomicReference<>(certificates);
-            if (certificates != null) {
-                metrics.gauge(
-                        "blockdb_tls_certificate_expiry_timestamp_seconds",
-                        "Unix time at which the server's certificate expires.",
-                        () -> expiry(shown.get()));
+            if (config.redis().enabled()) {
+                server.startRedis(certificates);
             }
-            Gate gate = new Gate(config.auth(), node, Clocks.steady(), clock);
-            Monitoring monitoring = new Monitoring(metrics, warnings, Version.number(), System.nanoTime());
-            List<Route> routes = new ArrayList<>(new WatchResource(feed, node, gate).routes());
-            routes.addAll(new BackupResource(node, config.database().backupDir()).routes());
-            TransactionResource transactions = new TransactionResource(config, node, gate);
-            routes.addAll(transactions.routes());
-            HttpServer http = new HttpServer(config, certificates, node, gate, clock, monitoring, routes).start();
-            RedisServer redis = null;
-            try {
-                redis = config.redis().enabled()
-                        ? RedisServer.start(config, certificates, node, gate, metrics, Version.number())
-                        : null;
-            } catch (IOException | RuntimeException e) {
-                try (http) {
-                    throw e;
-                }
-            }
-            return new Server(node, feed, transactions, http, redis, metrics, warnings, shown);
+            return server;
         } catch (IOException | RuntimeException | Error e) {
-            try (node;
-                    metrics;
-                    feed) {
+            try (server) {
                 throw e;
             }
         }
     }
 
-    /** A member of a cluster, or a node that is alone: then Raft is not even loaded. */
-    private static Node startNode(ServerConfig config, Options options) {
-        if (config.cluster().clustered()) {
-            return MemberNode.start(config, options);
-        }
-        ServerConfig.Server address = config.server();
-        return EmbeddedNode.start(
-                config.database().dataDir(),
-                options,
-                config.cluster().nodeId(),
-                address.host() + ":" + address.port(),
-                config.database().diskWatermark());
+    private synchronized void startRedis(@Nullable Certificates certificates) throws IOException {
+        redis = RedisServer.start(config, certificates, serving.node(), serving.gate(), serving.metrics(),
+                Version.number(), new ClusterJoin(this, config, files)::start);
     }
 
-    private static double expiry(@Nullable Certificates shown) {
-        return shown == null ? Double.NaN : (double) shown.expiresAt().getEpochSecond();
+    /** Fails once {@link #close} was called. */
+    synchronized void requireRunning() throws IOException {
+        if (closed) {
+            throw new IOException("the server is stopping");
+        }
     }
 
-    private static void warnOf(@Nullable Certificates certificates, Warnings warnings) {
-        if (certificates == null || certificates.warnings().isEmpty()) {
-            warnings.clear("certificate");
-        } else {
-            warnings.raise("certificate", String.join("; ", certificates.warnings()));
+    /** A change of the data directory. */
+    interface Change {
+        void run() throws IOException;
+    }
+
+    /**
+     * Closes the database, changes its directory, and serves what is there afterwards, also if the change fails. All
+     * clients are disconnected after their current request, because their logins and transactions belong to the old
+     * ledger.
+     */
+    synchronized void restart(Change change) throws IOException {
+        requireRunning();
+        boolean changed = false;
+        try {
+            serving.close();
+            change.run();
+            changed = true;
+        } finally {
+            serveAgain(changed);
         }
+    }
+
+    private synchronized void serveAgain(boolean changed) throws IOException {
+        try {
+            if (!changed) {
+                files.recover();
+            }
+            serving = Serving.start(files.applyTo(config), serving.shown().get());
+            if (!isClustered()) {
+                node().awaitOpen();
+            }
+            if (redis != null) {
+                redis.serve(serving.node(), serving.gate(), serving.metrics());
+            }
+        } catch (IOException | RuntimeException e) {
+            IOException fatal = new IOException("the server cannot continue after CLUSTERJOIN: " + FileFailure.text(e) + ". Start it again", e);
+            failure.complete(fatal);
+            throw fatal;
+        }
+    }
+
+    /**
+     * Waits until a future completes.
+     *
+     * @throws IOException if a {@link #restart} has failed before that, so that nothing is served any more
+     */
+    void runUntil(CompletableFuture<?> stop) throws IOException {
+        if (CompletableFuture.anyOf(stop, failure).join() instanceof IOException fatal) {
+            throw fatal;
+        }
+    }
+
+    /** Whether this server is a member of a cluster, or is about to become one. */
+    boolean isClustered() {
+        return serving.config().cluster().clustered();
     }
 
     /**
@@ -179,6 +159,7 @@ public final class Server implements AutoCloseable {
      * @throws IOException if the database cannot be opened
      */
     boolean awaitOpen(CompletableFuture<?> orElse, Consumer<String> waiting) throws IOException {
+        Node node = node();
         CompletableFuture<?> opened = node.opened();
         CompletableFuture<?> either =
                 CompletableFuture.anyOf(opened, orElse).handle((done, failure) -> Optional.empty());
@@ -202,44 +183,41 @@ public final class Server implements AutoCloseable {
 
     /** The node that this server serves. */
     Node node() {
-        return node;
+        return serving.node();
     }
 
     /** All routes. */
     List<Route> routes() {
-        return http.routes();
+        return serving.http().routes();
     }
 
     /** The port that the server listens on. */
     public int port() {
-        return http.port();
+        return serving.http().port();
     }
 
     /** Applies new certificates while the server is running. */
-    void reload(@Nullable Certificates certificates) {
+    synchronized void reload(@Nullable Certificates certificates) {
         if (certificates != null) {
-            http.replaceCertificates(certificates);
+            serving.replaceCertificates(certificates);
             if (redis != null) {
                 redis.replaceCertificates(certificates);
             }
-            shown.set(certificates);
-            warnOf(certificates, warnings);
         }
     }
 
-    /** Ends the streams of watchers, stops accepting requests, finishes those in progress, and closes the database. */
+    /** Stops accepting requests, finishes those in progress, and closes the database. */
     @Override
     public void close() throws IOException {
-        try {
-            feed.close();
-            if (redis != null) {
-                redis.close();
-            }
-            http.close();
-            transactions.close();
-        } finally {
-            try (metrics) {
-                node.close();
+        RedisServer listening;
+        synchronized (this) {
+            closed = true;
+            listening = redis;
+        }
+        Serving last = serving;
+        try (last) {
+            if (listening != null) {
+                listening.close();
             }
         }
     }

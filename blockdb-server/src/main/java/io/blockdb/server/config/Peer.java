@@ -33,6 +33,11 @@ public record Peer(String id, String host, int port, int raftPort) {
         return new Peer("", address.substring(0, colon), port, raftPort(port));
     }
 
+    /** Whether a text is {@code host:port} of a node whose port for peers can be the default one. */
+    public static boolean isAddress(String text) {
+        return parse("id:" + text).filter(peer -> text.equals(peer.host + ":" + peer.port)).isPresent();
+    }
+
     /** Parses a peer; empty if the text is not valid. */
     public static Optional<Peer> parse(String text) {
         Matcher matcher = FORM.matcher(text);

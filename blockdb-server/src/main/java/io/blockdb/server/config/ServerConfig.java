@@ -313,6 +313,12 @@ public record ServerConfig(
         return Settings.config(values);
     }
 
+    /** The same settings with {@code cluster.join} set to the address of a member. */
+    public ServerConfig joining(String address) {
+        Cluster joining = new Cluster(cluster.nodeId, cluster.name, cluster.peers, cluster.own, address, cluster.raftPort, cluster.secret, cluster.secretFile, cluster.heartbeatInterval, cluster.electionTimeout, cluster.maxClockSkew, cluster.enableTransactions, cluster.transactionTimeout);
+        return new ServerConfig(database, server, tls, limits, joining, auth, logging, redis);
+    }
+
     /** The engine's options for these settings. */
     public Options options() {
         return Options.defaults()

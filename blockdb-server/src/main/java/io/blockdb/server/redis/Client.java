@@ -153,6 +153,11 @@ final class Client {
         }
     }
 
+    /** Records what an administrator has done. */
+    void done(String command, String what) {
+        gate.trail().done(facts(command, null), caller.id(), what);
+    }
+
     /** Records a refusal, and returns its reply. */
     CommandException refuse(String command, ForbiddenException refusal) {
         String why = String.valueOf(refusal.getMessage());

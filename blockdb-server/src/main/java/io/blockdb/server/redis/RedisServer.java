@@ -14,7 +14,9 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
-import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -60,19 +62,18 @@ public final class RedisServer implements AutoCloseable {
     private final ServerConnector connector;
     private final Factory factory;
     private final @Nullable TlsContext tls;
-    private final Duration shutdownTimeout;
+    private final ServerConfig config;
+    private final String version;
+    private final Function<String, CompletableFuture<?>> joins;
 
-    private RedisServer(
-            Server server,
-            ServerConnector connector,
-            Factory factory,
-            @Nullable TlsContext tls,
-            Duration shutdownTimeout) {
-        this.server = server;
+    private RedisServer(ServerConnector connector, @Nullable TlsContext tls, ServerConfig config, String version, Function<String, CompletableFuture<?>> joins) {
+        this.server = connector.getServer();
         this.connector = connector;
-        this.factory = factory;
+        this.factory = new Factory(new Answers(server.getThreadPool(), Runtime.getRuntime().availableProcessors()));
         this.tls = tls;
-        this.shutdownTimeout = shutdownTimeout;
+        this.config = config;
+        this.version = version;
+        this.joins = joins;
     }
 
     /**
@@ -80,6 +81,7 @@ public final class RedisServer implements AutoCloseable {
      *
      * @param certificates the certificates for TLS; null: no TLS
      * @param version the server's version
+     * @param joins makes the server join the cluster of a member, for {@code CLUSTERJOIN}
      * @throws IOException if the address is in use, or does not belong to this machine
      */
     public static RedisServer start(
@@ -88,7 +90,7 @@ public final class RedisServer implements AutoCloseable {
             Node node,
             Gate gate,
             Metrics metrics,
-            String version)
+            String version, Function<String, CompletableFuture<?>> joins)
             throws IOException {
         QueuedThreadPool threads = new QueuedThreadPool(config.server().threadsMax());
         threads.setName("blockdb-redis");
@@ -118,15 +120,38 @@ public final class RedisServer implements AutoCloseable {
             throw new IOException("cannot listen on " + config.server().host() + ":"
                     + config.redis().port() + " for the Redis protocol (redis.port): " + e.getMessage());
         }
-        Executor answers = new Answers(threads, Runtime.getRuntime().availableProcessors());
+        RedisServer redis = new RedisServer(connector, tls, config, version, joins);
+        redis.serve(node, gate, metrics);
+        Factory factory = redis.factory;
+        connector.setConnectionFactories(
+                tls == null
+                        ? List.of(factory)
+                        : List.of(new SslConnectionFactory(tls.factory(), factory.getProtocol()), factory));
+        connector.setDefaultProtocol(
+                connector.getConnectionFactories().iterator().next().getProtocol());
+        server.addConnector(connector);
+        server.addBean(new NetworkConnectionLimit(connectionsMax, server));
+        try {
+            server.start();
+        } catch (IOException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new IllegalStateException("the Redis protocol could not be started", e);
+        }
+        return redis;
+    }
+
+    /** Serves a node from now on. Clients of the previous one are disconnected after their current command. */
+    public void serve(Node node, Gate gate, Metrics metrics) {
+        int connectionsMax = FileHandles.of(config).redisConnections();
         // Commands that take long leave threads for the others.
-        Executor workers = new Answers(threads, Math.max(1, config.server().threadsMax() / 2));
+        Executor workers = new Answers(server.getThreadPool(), Math.max(1, config.server().threadsMax() / 2));
         RedisTables tables = new RedisTables(node);
         KeyCommands keys = new KeyCommands(
                 new ScanCursors(node),
                 config.limits().pageEntries(),
                 config.server().requestTimeout().toNanos());
-        Map<String, Command> commands = new ServerCommands(node, version, connector.getLocalPort(), connectionsMax)
+        Map<String, Command> commands = new ServerCommands(node, version, connector.getLocalPort(), connectionsMax, joins)
                 .with(List.of(
                         StringCommands.all(),
                         ExpiryCommands.all(),
@@ -146,27 +171,11 @@ public final class RedisServer implements AutoCloseable {
                 workers,
                 received);
         metrics.counter("blockdb_redis_commands", "Commands of Redis clients.", received::sum);
-        Factory factory = new Factory(services, answers);
-        connector.setConnectionFactories(
-                tls == null
-                        ? List.of(factory)
-                        : List.of(new SslConnectionFactory(tls.factory(), factory.getProtocol()), factory));
-        connector.setDefaultProtocol(
-                connector.getConnectionFactories().iterator().next().getProtocol());
-        server.addConnector(connector);
-        server.addBean(new NetworkConnectionLimit(connectionsMax, server));
         metrics.gauge(
                 "blockdb_redis_connections",
                 "Open connections of Redis clients.",
                 () -> connector.getConnectedEndPoints().size());
-        try {
-            server.start();
-        } catch (IOException e) {
-            throw e;
-        } catch (Exception e) {
-            throw new IllegalStateException("the Redis protocol could not be started", e);
-        }
-        return new RedisServer(server, connector, factory, tls, config.server().shutdownTimeout());
+        factory.use(services);
     }
 
     /** Lets the system notice clients that are gone, because idle ones may stay connected for any time. */
@@ -200,20 +209,27 @@ public final class RedisServer implements AutoCloseable {
 
     /** Makes the connections. */
     private static final class Factory extends AbstractConnectionFactory {
-        private final Services services;
         private final Executor answers;
         private final AtomicLong ids = new AtomicLong();
         private final Set<Connection> open = ConcurrentHashMap.newKeySet();
         private final Map<ManagedSelector, Gathering> gatherings = new ConcurrentHashMap<>();
 
-        Factory(Services services, Executor answers) {
+        private @Nullable Services current;
+
+        Factory(Executor answers) {
             super("redis");
-            this.services = services;
             this.answers = answers;
         }
 
+        synchronized void use(Services services) {
+            current = services;
+            gatherings.clear();
+            open.forEach(Connection::endSoon);
+        }
+
         @Override
-        public org.eclipse.jetty.io.Connection newConnection(Connector connector, EndPoint endPoint) {
+        public synchronized org.eclipse.jetty.io.Connection newConnection(Connector connector, EndPoint endPoint) {
+            Services services = Objects.requireNonNull(current);
             String source = "";
             String address = "";
             if (endPoint.getRemoteSocketAddress() instanceof InetSocketAddress remote) {
@@ -253,7 +269,7 @@ public final class RedisServer implements AutoCloseable {
         long begun = System.nanoTime();
         connector.close();
         factory.open.forEach(Connection::endSoon);
-        while (!factory.open.isEmpty() && System.nanoTime() - begun < shutdownTimeout.toNanos()) {
+        while (!factory.open.isEmpty() && System.nanoTime() - begun < config.server().shutdownTimeout().toNanos()) {
             LockSupport.parkNanos(LOOK_NANOS);
         }
         try {

@@ -13,6 +13,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import io.blockdb.server.config.Peer;
 
 /** The commands about the server. */
 final class ServerCommands {
@@ -36,11 +39,13 @@ final class ServerCommands {
 
     private final Node node;
     private final String version;
+    private final Function<String, CompletableFuture<?>> joins;
     private final int port;
     private final int connectionsMax;
     private final Map<String, Command> commands = new TreeMap<>();
 
-    ServerCommands(Node node, String version, int port, int connectionsMax) {
+    ServerCommands(Node node, String version, int port, int connectionsMax, Function<String, CompletableFuture<?>> joins) {
+        this.joins = joins;
         this.node = node;
         this.version = version;
         this.port = port;
@@ -226,21 +231,11 @@ final class ServerCommands {
             throw session.client().refuse("clusterjoin", e);
         }
         String address = request.text(1);
-        if (!address.matches(".+:[0-9]{1,5}")) {
-            throw new CommandException("ERR expected host:port of a member, such as 10.0.0.1:8080");
+        if (!Peer.isAddress(address)) {
+            throw new CommandException("ERR expected the HTTP address of a member as host:port, such as 10.0.0.1:8080");
         }
-        if (node.clusterRole() != null) {
-            List<String> members = node.cluster().members().stream()
-                    .map(ClusterStatus.Member::address)
-                    .toList();
-            if (members.contains(address)) {
-                reply.ok();
-                return;
-            }
-            throw new CommandException("ERR this server is a member of another cluster, with "
-                    + String.join(", ", members) + ", and has its ledger");
-        }
-        throw new CommandException("ERR this server has a ledger of its own (" + node.ledgerId() + "), and a member has"
-                + " that of its cluster: start a server with an empty data directory and --join " + address);
+        session.client().done("clusterjoin", "asked to join the cluster of " + address);
+        Object unused = joins.apply(address).join();
+        reply.ok();
     }
 }

@@ -25,7 +25,7 @@ final class RedisFixture implements AutoCloseable {
     static RedisFixture start(Path directory, Map<String, String> settings) throws IOException {
         Map<String, String> all = new HashMap<>(settings);
         all.put("database.data_dir", directory.toString());
-        all.put("server.port", "0");
+        all.putIfAbsent("server.port", "0");
         for (int attempt = 1; ; attempt++) {
             int port = freePort();
             all.put("redis.port", Integer.toString(port));

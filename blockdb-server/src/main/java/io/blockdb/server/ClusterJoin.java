@@ -1,0 +1,224 @@
+package io.blockdb.server;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.LedgerEntries;
+import io.blockdb.io.FileSystem;
+import io.blockdb.server.config.Exposure;
+import io.blockdb.server.config.FileFailure;
+import io.blockdb.server.config.Peer;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.node.ClusterStatus;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeStatus;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a running single server a member of a cluster. Two ledgers cannot be merged, so the server must hold no data.
+ * It moves its own ledger aside ({@link JoinFiles}) and restarts as a member. If the cluster does not accept it, it
+ * moves its ledger back and restarts alone.
+ *
+ * <p>Threading: any thread. A join has a thread of its own, because copying the ledger can outlast the request.
+ */
+final class ClusterJoin {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterJoin.class);
+    private static final int CONNECT_MILLIS = 5_000;
+    private static final int PORT_MAX = 65_535;
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final TableName TABLES = TableName.of("_tables");
+
+    /** Part of the leader's answer if a running member has this server's name. */
+    private static final String NAME_TAKEN = "is a member already";
+
+    private final Server server;
+    private final ServerConfig config;
+    private final JoinFiles files;
+    private final AtomicBoolean running = new AtomicBoolean();
+
+    ClusterJoin(Server server, ServerConfig config, JoinFiles files) {
+        this.server = server;
+        this.config = config;
+        this.files = files;
+    }
+
+    /**
+     * Joins the cluster of the member with an HTTP address. The future completes when this server is a member. It fails
+     * with the reason if the server cannot join, or is still joining after {@code server.request_timeout}.
+     */
+    CompletableFuture<?> start(String address) {
+        if (!running.compareAndSet(false, true)) {
+            return CompletableFuture.failedFuture(stillJoining());
+        }
+        CompletableFuture<?> answer = new CompletableFuture<>();
+        Thread thread = new Thread(() -> run(address, answer), "blockdb-join");
+        thread.setDaemon(true);
+        thread.start();
+        return answer;
+    }
+
+    private void run(String address, CompletableFuture<?> answer) {
+        try {
+            try {
+                join(address, answer);
+            } finally {
+                running.set(false);
+            }
+            answer.complete(null);
+        } catch (IOException | RuntimeException | Error e) {
+            LOG.warn("CLUSTERJOIN failed: {}", FileFailure.text(e));
+            answer.completeExceptionally(e);
+        }
+    }
+
+    private void join(String address, CompletableFuture<?> answer) throws IOException {
+        if (server.isClustered()) {
+            requireMemberWith(address);
+            return;
+        }
+        requireNoData(server.node().database(), address);
+        requireSettings(address);
+        requireListening(address);
+        LOG.info("Joining the cluster of {}", address);
+        server.restart(() -> moveAside(address));
+        awaitMembership(address, answer);
+    }
+
+    private void requireMemberWith(String address) throws IOException {
+        Node node = server.node();
+        if (node.clusterRole() == null) {
+            throw stillJoining();
+        }
+        List<String> members = node.cluster().members().stream()
+                .map(ClusterStatus.Member::address)
+                .toList();
+        if (!members.contains(address)
+                && !address.equals(files.applyTo(config).cluster().join())) {
+            throw new IOException("this server is already in a cluster, whose members are " + String.join(", ", members)
+                    + ". To join another one, " + startAnother(address));
+        }
+    }
+
+    /** Deleted and expired values count as data, because their history does. */
+    private static void requireNoData(BlockDb db, String address) throws IOException {
+        try (LedgerEntries entries = db.ledgerEntries(Long.MAX_VALUE)) {
+            while (entries.next()) {
+                TableName table =
+                        entries.table().equals(TABLES) ? entries.tableInfo().name() : entries.table();
+                if (!table.isSystem()) {
+                    throw new IOException("this server has data of its own (table '" + table + "'), and two ledgers"
+                            + " cannot be merged. Copy the data with blockdb-cli export and import, and "
+                            + startAnother(address));
+                }
+            }
+        }
+    }
+
+    private void requireSettings(String address) throws IOException {
+        if (files.wasMember()) {
+            throw new IOException(config.database().dataDir()
+                    + " belongs to a member of a cluster: restart the server with its --peers or --join");
+        }
+        int port = config.server().port();
+        if (port == 0 || (config.cluster().raftPort() == 0 && Peer.raftPort(port) > PORT_MAX)) {
+            throw new IOException("a member needs fixed ports for clients and for members, but server.port is " + port
+                    + ": restart the server with --port and --raft-port");
+        }
+        if (config.database().anchorPath() != null) {
+            throw new IOException("database.anchor_path (" + config.database().anchorPath()
+                    + ") belongs to this server's own ledger: choose a new path, and " + startAnother(address));
+        }
+        if (config.auth().enabled()
+                && !config.cluster().hasSecret()
+                && !Exposure.of(config).loopback()) {
+            throw new IOException("this server requires authentication, but its port for members would be open to"
+                    + " anyone: restart it with the CLUSTER_SECRET of the cluster");
+        }
+    }
+
+    /** Finds a mistyped address before any client is disconnected. */
+    private static void requireListening(String address) throws IOException {
+        Peer member = Peer.at(address);
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(member.host(), member.raftPort()), CONNECT_MILLIS);
+        } catch (IOException e) {
+            String why = e instanceof UnknownHostException ? "the name has no address" : e.getMessage();
+            throw new IOException(
+                    "cannot reach " + member.host() + ":" + member.raftPort() + ", the port for members of " + address
+                            + " (" + why + "). Give the HTTP address of a server that runs with --peers"
+                            + " or --join",
+                    e);
+        }
+    }
+
+    /** Looks for data again, because clients could write until the database was closed. */
+    private void moveAside(String address) throws IOException {
+        FileSystem.Lock lock = files.lock();
+        try (lock) {
+            try (BlockDb db =
+                    BlockDb.open(config.database().dataDir(), config.options().withReadOnly(true))) {
+                requireNoData(db, address);
+            }
+            files.begin(address);
+        }
+    }
+
+    private void awaitMembership(String address, CompletableFuture<?> answer) throws IOException {
+        long end = System.nanoTime() + config.server().requestTimeout().toNanos();
+        Node node = server.node();
+        while (!node.opened().isDone()) {
+            server.requireRunning();
+            String cause = node.status().cause();
+            if (cause.contains(NAME_TAKEN)) {
+                server.restart(() -> {
+                    files.abandon();
+                    files.recover();
+                });
+                throw notJoined(cause);
+            }
+            if (System.nanoTime() - end > 0 && !answer.isDone()) {
+                if (!files.hasCopied()) {
+                    server.restart(files::recover);
+                    throw notJoined(cause + ". Check that " + address + " is in a cluster, and that both servers have"
+                            + " the same CLUSTER_SECRET");
+                }
+                answer.completeExceptionally(stillJoining());
+            }
+            LockSupport.parkNanos(LOOK_NANOS);
+        }
+        if (node.opened().isCompletedExceptionally()) {
+            String cause = node.status().cause();
+            server.restart(files::recover);
+            throw notJoined(cause);
+        }
+        files.finish();
+        Exposure.of(config.joining(address)).warnings().values().forEach(LOG::warn);
+    }
+
+    /** The join continues if the first block arrived while the member was being stopped. */
+    private IOException notJoined(String cause) {
+        return server.isClustered()
+                ? stillJoining()
+                : new IOException("this server has not joined, and runs alone as before: " + cause);
+    }
+
+    private IOException stillJoining() {
+        NodeStatus status = server.node().status();
+        return new IOException("this server is still joining a cluster"
+                + (status.cause().isEmpty() ? "" : " (" + status.cause() + ")")
+                + ": repeat the command later, or watch /health/ready");
+    }
+
+    private static String startAnother(String address) {
+        return "start a server with an empty data directory and --join " + address;
+    }
+}

@@ -1,0 +1,173 @@
+package io.blockdb.server;
+
+import io.blockdb.io.Environment;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.WritableFile;
+import io.blockdb.server.config.Peer;
+import io.blockdb.server.config.ServerConfig;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The changes that {@link ClusterJoin} makes to a data directory. The server's own database moves to {@code
+ * raft/before-join}, and is never deleted. One file in {@code raft} holds the address of a member. Its name is the
+ * state of the join, so that the next start can finish after a crash:
+ *
+ * <pre>
+ *   MOVING    the own database is being moved, in either direction; the next start moves it back
+ *   JOINING   the member has started; the next start continues if it has copied a block, and undoes the join if not
+ *   UNDOING   the member's files are being deleted; the next start continues with that
+ *   JOINED    the server is a member
+ * </pre>
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class JoinFiles {
+    private static final List<String> DATABASE = List.of("ledger", "keys", "index", "tree", "quarantine", "BACKUPS");
+
+    private final FileSystem files = Environment.system().fileSystem();
+    private final Path root;
+    private final Path raft;
+    private final Path aside;
+    private final Path moving;
+    private final Path joining;
+    private final Path undoing;
+    private final Path joined;
+
+    JoinFiles(Path root) {
+        this.root = root;
+        this.raft = root.resolve("raft");
+        this.aside = raft.resolve("before-join");
+        this.moving = raft.resolve("MOVING");
+        this.joining = raft.resolve("JOINING");
+        this.undoing = raft.resolve("UNDOING");
+        this.joined = raft.resolve("JOINED");
+    }
+
+    /** Adds the cluster that this directory has joined to the settings, unless they name a cluster themselves. */
+    ServerConfig applyTo(ServerConfig config) throws IOException {
+        Path file = Files.exists(joining) ? joining : joined;
+        if (config.cluster().clustered() || !Files.exists(file)) {
+            return config;
+        }
+        String address = new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
+        if (!Peer.isAddress(address)) {
+            throw new IOException(file + ": expected host:port of a member, found '" + address
+                    + "'. Correct the file, or start the server with --join");
+        }
+        return config.joining(address);
+    }
+
+    /** Whether a member of a cluster has used this directory. */
+    boolean wasMember() {
+        return Files.exists(raft.resolve("PEER"));
+    }
+
+    /** Whether the member has received a block of the cluster's ledger. */
+    boolean hasCopied() throws IOException {
+        Path ledger = root.resolve("ledger");
+        return Files.exists(ledger) && files.list(ledger).stream().anyMatch(name -> name.endsWith(".seg"));
+    }
+
+    /** Keeps writers out of the directory. The database must be closed. */
+    FileSystem.Lock lock() throws IOException {
+        FileSystem.Lock lock = files.lock(root.resolve("LOCK"), false);
+        if (lock == null) {
+            throw new IOException("the database at " + root + " is in use by another process: stop that process");
+        }
+        return lock;
+    }
+
+    /** Moves the own database aside and records the address. The caller holds the {@link #lock}. */
+    void begin(String address) throws IOException {
+        files.createDirectories(aside);
+        byte[] text = (address + "\n").getBytes(StandardCharsets.UTF_8);
+        try (WritableFile file = files.create(moving)) {
+            file.write(0, text, 0, text.length);
+            file.sync();
+        }
+        files.syncDirectory(raft);
+        files.syncDirectory(root);
+        move(root, aside);
+        advance(moving, joining);
+    }
+
+    /** Records that the server is a member. */
+    void finish() throws IOException {
+        advance(joining, joined);
+    }
+
+    /** Records that the cluster has refused this server, so that {@link #recover} undoes the join. */
+    void abandon() throws IOException {
+        advance(joining, undoing);
+    }
+
+    /** Finishes or undoes a join that has not ended. The database must be closed. */
+    void recover() throws IOException {
+        if (Stream.of(moving, joining, undoing).noneMatch(Files::exists)) {
+            return;
+        }
+        FileSystem.Lock lock = lock();
+        try (lock) {
+            if (Files.exists(joining)) {
+                advance(joining, hasCopied() ? joined : undoing);
+            }
+            if (Files.exists(undoing)) {
+                deleteMember();
+                advance(undoing, moving);
+            }
+            if (Files.exists(moving)) {
+                move(aside, root);
+                Files.delete(moving);
+                files.syncDirectory(raft);
+                Files.delete(aside);
+            }
+        }
+    }
+
+    private void deleteMember() throws IOException {
+        for (String name : DATABASE) {
+            deleteTree(root.resolve(name));
+        }
+        for (String name : files.list(raft)) {
+            Path path = raft.resolve(name);
+            if (!path.equals(aside) && !path.equals(undoing)) {
+                deleteTree(path);
+            }
+        }
+        files.syncDirectory(root);
+        files.syncDirectory(raft);
+    }
+
+    private static void deleteTree(Path top) throws IOException {
+        if (Files.exists(top)) {
+            try (Stream<Path> paths = Files.walk(top)) {
+                for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                    Files.delete(path);
+                }
+            }
+        }
+    }
+
+    /** Fails instead of replacing a file. */
+    private void move(Path from, Path to) throws IOException {
+        for (String name : DATABASE) {
+            if (Files.exists(from.resolve(name), LinkOption.NOFOLLOW_LINKS)) {
+                Files.move(from.resolve(name), to.resolve(name));
+            }
+        }
+        files.syncDirectory(to);
+        files.syncDirectory(from);
+    }
+
+    private void advance(Path state, Path next) throws IOException {
+        files.rename(state, next);
+        files.syncDirectory(raft);
+    }
+}

@@ -1,0 +1,123 @@
+package io.blockdb.server;
+
+import io.blockdb.db.Clocks;
+import io.blockdb.db.Options;
+import io.blockdb.db.Timings;
+import io.blockdb.server.config.Exposure;
+import io.blockdb.server.config.FileHandles;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.feed.DatabaseSource;
+import io.blockdb.server.feed.Feed;
+import io.blockdb.server.feed.FeedLimits;
+import io.blockdb.server.http.BackupResource;
+import io.blockdb.server.http.HttpServer;
+import io.blockdb.server.http.Monitoring;
+import io.blockdb.server.http.Route;
+import io.blockdb.server.http.TransactionResource;
+import io.blockdb.server.http.WatchResource;
+import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.node.EmbeddedNode;
+import io.blockdb.server.node.MemberNode;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.tls.Certificates;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node with its HTTP interface and everything else that belongs to one ledger. A server replaces all of it when it
+ * joins a cluster.
+ *
+ * <p>Threading: any thread.
+ */
+record Serving(ServerConfig config, Node node, Gate gate, Feed feed, TransactionResource transactions, HttpServer http,
+        Metrics metrics, Warnings warnings, AtomicReference<@Nullable Certificates> shown) implements AutoCloseable {
+    /** Listens for HTTP, and returns while the database is still being opened. */
+    static Serving start(ServerConfig config, @Nullable Certificates certificates) throws IOException {
+        InstantSource clock = Clocks.calendar();
+        Warnings warnings = new Warnings();
+        Exposure.of(config).warnings().forEach(warnings::raise);
+        warnOf(certificates, warnings);
+        FileHandles handles = FileHandles.of(config);
+        String tooFew = handles.warning(config);
+        if (tooFew != null) {
+            warnings.raise("file_handles", tooFew);
+        }
+        Timings timings = new Timings();
+        Node node = startNode(config, handles.options(config).withTimings(timings));
+        Metrics metrics = new Metrics(node, timings, warnings, Version.number());
+        Feed feed = new Feed(new DatabaseSource(node), FeedLimits.of(config.limits()));
+        feed.bindTo(metrics);
+        try {
+            AtomicReference<@Nullable Certificates> shown = new AtomicReference<>(certificates);
+            if (certificates != null) {
+                metrics.gauge(
+                        "blockdb_tls_certificate_expiry_timestamp_seconds",
+                        "Unix time at which the server's certificate expires.",
+                        () -> expiry(shown.get()));
+            }
+            Gate gate = new Gate(config.auth(), node, Clocks.steady(), clock);
+            Monitoring monitoring = new Monitoring(metrics, warnings, Version.number(), System.nanoTime());
+            List<Route> routes = new ArrayList<>(new WatchResource(feed, node, gate).routes());
+            routes.addAll(new BackupResource(node, config.database().backupDir()).routes());
+            TransactionResource transactions = new TransactionResource(config, node, gate);
+            routes.addAll(transactions.routes());
+            HttpServer http = new HttpServer(config, certificates, node, gate, clock, monitoring, routes).start();
+            return new Serving(config, node, gate, feed, transactions, http, metrics, warnings, shown);
+        } catch (RuntimeException | Error e) {
+            try (node;
+                    metrics;
+                    feed) {
+                throw e;
+            }
+        }
+    }
+
+    /** A member of a cluster, or a node that is alone: then Raft is not even loaded. */
+    private static Node startNode(ServerConfig config, Options options) {
+        if (config.cluster().clustered()) {
+            return MemberNode.start(config, options);
+        }
+        ServerConfig.Server address = config.server();
+        return EmbeddedNode.start(
+                config.database().dataDir(),
+                options,
+                config.cluster().nodeId(),
+                address.host() + ":" + address.port(),
+                config.database().diskWatermark());
+    }
+
+    private static double expiry(@Nullable Certificates shown) {
+        return shown == null ? Double.NaN : (double) shown.expiresAt().getEpochSecond();
+    }
+
+    private static void warnOf(@Nullable Certificates certificates, Warnings warnings) {
+        if (certificates == null || certificates.warnings().isEmpty()) {
+            warnings.clear("certificate");
+        } else {
+            warnings.raise("certificate", String.join("; ", certificates.warnings()));
+        }
+    }
+
+    /** Uses other certificates for new connections. */
+    void replaceCertificates(Certificates certificates) {
+        http.replaceCertificates(certificates);
+        shown.set(certificates);
+        warnOf(certificates, warnings);
+    }
+
+    /** Ends the streams of watchers, stops accepting requests, finishes those in progress, and closes the database. */
+    @Override
+    public void close() throws IOException {
+        try (metrics; node) {
+            feed.close();
+            http.close();
+            transactions.close();
+        }
+    }
+}

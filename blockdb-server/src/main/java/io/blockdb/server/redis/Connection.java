@@ -151,6 +151,10 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
         } else {
             patience(client.isAdmitted() ? Duration.ZERO : limits.headerTimeout());
         }
+        listen();
+    }
+
+    private void listen() {
         if (!waiting) {
             waiting = true;
             fillInterested();
@@ -167,8 +171,8 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
 
     private void read() {
         waiting = false;
-        if (writing) {
-            return; // The end of the write asks for input again.
+        if (writing || busy) {
+            return; // The end of the write or of the command asks for input again.
         }
         byte[] input = INPUT.get();
         ByteBuffer empty = ByteBuffer.wrap(input);
@@ -236,6 +240,11 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
     private void pause(CompletableFuture<?> until) {
         busy = true;
         reader.keep();
+        if (patience.isZero()) {
+            // Most clients send nothing until they have the reply. Staying in the selector saves two system calls.
+            // With a timeout, listening would end the connection during a slow command.
+            listen();
+        }
         CompletableFuture<?> unused = until.whenComplete((done, failure) -> turns.executeHere(this::work));
     }
 

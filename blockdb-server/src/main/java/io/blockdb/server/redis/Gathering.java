@@ -13,13 +13,16 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import io.blockdb.db.Transactions;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers the writes of all clients of a selector, and commits them as one batch. While a batch is under way, the next
- * one is gathered. Hundreds of small batches would cost several times the processor time.
+ * Gathers the writes that a selector reads in one round, and commits them as one batch. Hundreds of small batches would
+ * cost several times the processor time. The selector's thread also sends the replies, so a write passes two threads:
+ * this one and the one that commits.
  *
  * <p>Writes of different authors, and of the same key, are never in one batch. They reach the ledger in the order in
  * which they came.
@@ -27,108 +30,103 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 final class Gathering {
-    private static final int WRITES_MAX = 1_000;
+    /** Small enough that the database commits one batch while the selector reads the next. */
+    private static final int WRITES_MAX = 256;
+
     private static final int BYTES_MAX = 1 << 20;
 
     private final Node node;
     private final ManagedSelector selector;
-    private final Executor answers;
 
+    /** Batches that the database has not received yet. The last one takes more writes. */
     @GuardedBy("this")
-    private WriteBatch batch = new WriteBatch();
+    private final Deque<Gathered> queue = new ArrayDeque<>();
 
+    /** The batch that may be waiting for a transaction's lock. Later ones would overtake it, so they stay here. */
     @GuardedBy("this")
-    private List<CompletableFuture<Commit>> waiting = new ArrayList<>();
-
-    @GuardedBy("this")
-    private final Set<Work.Key> keys = new HashSet<>();
-
-    @GuardedBy("this")
-    private String author = "";
-
-    @GuardedBy("this")
-    private int bytes;
-
-    /** Batches that are not committed. */
-    @GuardedBy("this")
-    private int underWay;
+    private @Nullable Gathered blocked;
 
     /** The thread that hands in a batch. */
     private volatile @Nullable Thread writing;
 
-    /** The thread that tells the clients about a commit. It hands in what they write then. */
-    private volatile @Nullable Thread answering;
+    /** A batch, and the clients that wait for it. */
+    private static final class Gathered {
+        final WriteBatch batch;
+        final String author;
+        final List<CompletableFuture<Commit>> clients = new ArrayList<>();
+        final Set<Work.Key> keys = new HashSet<>();
+        int bytes;
 
-    /**
-     * @param selector notices the input of the clients
-     * @param answers runs what follows a commit
-     */
-    Gathering(Node node, ManagedSelector selector, Executor answers) {
+        Gathered(String author) {
+            this.batch = new WriteBatch().author(author);
+            this.author = author;
+        }
+
+        boolean takes(Collection<Work.Key> moreKeys, String theirAuthor, int moreBytes) {
+            return author.equals(theirAuthor)
+                    && keys.size() + moreKeys.size() <= WRITES_MAX
+                    && bytes + moreBytes <= BYTES_MAX
+                    && Collections.disjoint(keys, moreKeys);
+        }
+    }
+
+    /** @param selector notices the input of the clients */
+    Gathering(Node node, ManagedSelector selector) {
         this.node = node;
         this.selector = selector;
-        this.answers = answers;
     }
 
     /**
      * Adds writes that belong together.
      *
      * @param part puts of different keys
-     * @param itsKeys the keys
-     * @param itsBytes size of the keys and values
+     * @param keys the keys
+     * @param bytes size of the keys and values
      */
-    synchronized CompletableFuture<Commit> add(
-            WriteBatch part, Collection<Work.Key> itsKeys, String itsAuthor, int itsBytes) {
-        if (!waiting.isEmpty()
-                && (!author.equals(itsAuthor)
-                        || batch.size() + part.size() > WRITES_MAX
-                        || bytes + itsBytes > BYTES_MAX
-                        || !Collections.disjoint(keys, itsKeys))) {
-            write();
-        }
-        if (waiting.isEmpty()) {
-            author = itsAuthor;
-            batch.author(itsAuthor);
-            if (Thread.currentThread() != answering) {
-                selector.submit(ended -> writeNext());
+    synchronized CompletableFuture<Commit> add(WriteBatch part, Collection<Work.Key> keys, String author, int bytes) {
+        Gathered last = queue.peekLast();
+        if (last == null || !last.takes(keys, author, bytes)) {
+            if (last == null) {
+                selector.submit(roundEnded -> writeAll());
             }
+            writeAll();
+            last = new Gathered(author);
+            queue.add(last);
         }
         for (Operation operation : part.operations()) {
             if (operation instanceof Operation.Put put) {
-                batch.put(put.table(), put.key(), put.value(), put.expiresAt());
+                last.batch.put(put.table(), put.key(), put.value(), put.expiresAt());
             }
         }
-        keys.addAll(itsKeys);
-        bytes += itsBytes;
+        last.keys.addAll(keys);
+        last.bytes += bytes;
         CompletableFuture<Commit> committed = new CompletableFuture<>();
-        waiting.add(committed);
+        last.clients.add(committed);
         return committed;
     }
 
-    /** Hands in what was gathered, unless a batch is under way. Its end calls this again. */
-    private synchronized void writeNext() {
-        if (underWay == 0 && !waiting.isEmpty()) {
-            write();
+    /** Hands in what was gathered, until a batch is blocked. Its answer calls this again. */
+    private synchronized void writeAll() {
+        while (blocked == null && !queue.isEmpty()) {
+            write(queue.remove());
         }
     }
 
-    /** Hands in what was gathered. */
-    private synchronized void write() {
-        underWay++;
-        WriteBatch gathered = batch;
-        List<CompletableFuture<Commit>> clients = waiting;
-        batch = new WriteBatch();
-        waiting = new ArrayList<>();
-        keys.clear();
-        bytes = 0;
-        Thread before = writing;
+    private synchronized void write(Gathered gathered) {
         writing = Thread.currentThread();
         try {
-            CompletableFuture<?> unused = node.write(gathered, this::execute)
-                    .whenComplete((commit, failure) -> answer(clients, commit, failure));
+            Transactions transactions = node.database().transactions();
+            long waits = transactions.counts().lockWaits();
+            CompletableFuture<?> unused = node.write(gathered.batch, this::execute)
+                    .whenComplete((commit, failure) -> answer(gathered, commit, failure));
+            // The count includes the waits of others. That only delays the next batch by one commit.
+            if (transactions.counts().lockWaits() != waits) {
+                blocked = gathered;
+            }
         } catch (IOException | RuntimeException e) {
-            answers.execute(() -> answer(clients, null, e));
+            answer(gathered, null, e);
         } finally {
-            writing = before;
+            writing = null;
         }
     }
 
@@ -140,29 +138,28 @@ final class Gathering {
         if (Thread.currentThread() == writing) {
             task.run();
         } else {
-            answers.execute(task);
+            selector.submit(woken -> task.run());
         }
     }
 
-    private void answer(List<CompletableFuture<Commit>> clients, @Nullable Commit commit, @Nullable Throwable failure) {
+    private void answer(Gathered gathered, @Nullable Commit commit, @Nullable Throwable failure) {
+        if (Thread.currentThread() == writing) {
+            // The clients would run their next commands in the middle of this write.
+            selector.submit(woken -> answer(gathered, commit, failure));
+            return;
+        }
         synchronized (this) {
-            underWay--;
-        }
-        // The next batch is committed while the clients are told about this one.
-        writeNext();
-        Thread before = answering;
-        answering = Thread.currentThread();
-        try {
-            for (CompletableFuture<Commit> client : clients) {
-                if (commit != null) {
-                    client.complete(commit);
-                } else {
-                    client.completeExceptionally(failure == null ? new IllegalStateException("no commit") : failure);
-                }
+            if (blocked == gathered) {
+                blocked = null;
+                writeAll();
             }
-        } finally {
-            answering = before;
         }
-        writeNext();
+        for (CompletableFuture<Commit> client : gathered.clients) {
+            if (commit != null) {
+                client.complete(commit);
+            } else {
+                client.completeExceptionally(failure == null ? new IllegalStateException("no commit") : failure);
+            }
+        }
     }
 }

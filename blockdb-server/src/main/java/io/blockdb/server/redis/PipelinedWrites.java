@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -119,8 +121,8 @@ final class PipelinedWrites {
         if (groups.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletableFuture<?>[] commits =
-                groups.stream().map(group -> group.commit).toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<?>[] commits = new CompletableFuture<?>[groups.size()];
+        Arrays.setAll(commits, i -> Objects.requireNonNull(groups.get(i).commit));
         CompletableFuture<?> all = CompletableFuture.allOf(commits);
         return all.handle((done, failure) -> failure)
                 .thenCompose(failure -> failure == null ? settled() : corrected(reply));

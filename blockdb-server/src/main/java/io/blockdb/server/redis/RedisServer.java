@@ -238,7 +238,7 @@ public final class RedisServer implements AutoCloseable {
             }
             Client client = new Client(services.gate(), ids.incrementAndGet(), address, source);
             Gathering gathering = gatherings.computeIfAbsent(
-                    Place.selectorOf(endPoint), selector -> new Gathering(services.node(), selector, answers));
+                    Place.selectorOf(endPoint), selector -> new Gathering(services.node(), selector));
             Connection connection = new Connection(services, endPoint, client, gathering, answers);
             open.add(connection);
             connection.addEventListener(new org.eclipse.jetty.io.Connection.Listener() {

@@ -39,7 +39,12 @@ record Work(List<Call> calls, boolean together, Map<Key, Long> watched, String a
     }
 
     boolean writes() {
-        return calls.stream().anyMatch(Call::writes);
+        for (Call call : calls) {
+            if (call.writes()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The keys that the commands may write, ordered, so that two clients never wait for one another. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.net.URLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -62,6 +63,35 @@ class RedisServerTest {
         }
         assertTrue(history.indexOf("\"kind\":\"delete\"", at) > 0, history);
         assertTrue(http("/api/v1/receipt/pipelined?table=redis-3").contains("\"checkpoint\""));
+    }
+
+    @Test
+    void aWriteDoesNotOvertakeOneThatWaitsForALock() throws Exception {
+        try (RespClient client = server.connect()) {
+            assertEquals("+OK", client.ask("SET", "locked", "0"));
+            String transaction = "/api/v1/tx/" + post("/api/v1/tx", "{}").replaceAll("(?s).*\"tx_id\":\"([^\"]+).*", "$1");
+            post(transaction + "/get", "{\"table\":\"redis\",\"key\":\"locked\",\"for_update\":true}");
+
+            client.raw(RespClient.latin("MSET locked 1 ordered 1\r\nSET ordered 2\r\nSET ordered 3\r\n"));
+            while (!http("/cluster/locks").contains("a write")) {
+                Thread.sleep(1);
+            }
+            post(transaction + "/commit", "{}");
+
+            assertEquals("+OK+OK+OK", client.reply() + client.reply() + client.reply());
+        }
+        String history = http("/api/v1/history/ordered?table=redis");
+        assertTrue(history.matches("(?s).*\"value\":\"1\".*\"value\":\"2\".*\"value\":\"3\".*"), history);
+    }
+
+    private static String post(String path, String json) throws IOException {
+        URLConnection connection = URI.create("http://127.0.0.1:" + server.httpPort() + path).toURL().openConnection();
+        connection.setDoOutput(true);
+        connection.setRequestProperty("Content-Type", "application/json");
+        connection.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
+        try (InputStream in = connection.getInputStream()) {
+            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+        }
     }
 
     @Test

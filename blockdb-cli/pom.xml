@@ -235,4 +235,34 @@
     </plugins>
   </build>
 
+  <profiles>
+    <!-- Tries the distribution with the clients of Redis that are not written in Java. -->
+    <profile>
+      <id>redis-clients</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>redis-clients</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>integration-test</phase>
+                <configuration>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>../tools/redis_clients_test.sh</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+
 </project>

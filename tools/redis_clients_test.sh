@@ -1,7 +1,7 @@
 #!/bin/sh
 # Tries the packaged server with redis-cli, redis-py and node-redis, as far as they are installed:
 #
-#   mvn -q -B -DskipTests package && tools/redis_clients_test.sh
+#   mvn -q -B -DskipTests -Predis-clients verify
 #
 # PYTHONPATH and NODE_PATH may name folders that have the last two: pip install --target DIR redis; npm install --prefix
 # DIR redis (then DIR/node_modules). The tests of the build use Jedis and Lettuce.

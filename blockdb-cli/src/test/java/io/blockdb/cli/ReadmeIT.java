@@ -26,6 +26,24 @@ final class ReadmeIT {
     private record Outcome(int exit, String out) {}
 
     @Test
+    void firstScreenShowsTheRealOutput() throws Exception {
+        StringBuilder script = new StringBuilder("set -eu\ncd '" + temp + "'\nmkdir target\n");
+        StringBuilder shown = new StringBuilder();
+        for (String line : blocks("<!-- first screen -->", "console").get(0).lines().toList()) {
+            if (line.startsWith("$ ")) {
+                script.append(line.substring(2)).append('\n');
+            } else if (!line.endsWith("…")) {
+                shown.append(line).append('\n');
+            }
+        }
+
+        Outcome outcome = run("sh", "-c", script.toString());
+
+        assertEquals(0, outcome.exit, outcome.out);
+        assertTrue(outcome.out.startsWith(shown.toString()), outcome.out);
+    }
+
+    @Test
     void walkThroughFindsTheChangedByte() throws Exception {
         // Git refuses to read a clone that belongs to another user.
         assumeTrue(

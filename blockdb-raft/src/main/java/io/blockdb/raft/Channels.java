@@ -1,6 +1,10 @@
 package io.blockdb.raft;
 
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import java.util.Map;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
@@ -13,13 +17,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Connections to the other members, one for each address. They connect when they are used, and again after they broke. */
 final class Channels implements AutoCloseable {
+    /** A connection is tested after this silence, so that no call waits for ever for a machine that is gone. */
+    static final int SILENCE_SECONDS = 10;
+
     /** More than the longest block. */
     private static final int MESSAGE_MAX = 68 << 20;
 
     private static final int WINDOW = 4 << 20;
 
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final Map<LineKey, Line> lines = new ConcurrentHashMap<>();
     private final @Nullable SslContext tls;
+
+    private record LineKey(String address, MethodDescriptor<byte[], byte[]> method) {}
 
     /** @param tls null: connections are not encrypted */
     Channels(@Nullable GrpcTlsConfig tls) {
@@ -27,23 +37,37 @@ final class Channels implements AutoCloseable {
     }
 
     Channel to(String address) {
-        return channels.computeIfAbsent(address, this::open);
+        ManagedChannel channel = channels.computeIfAbsent(address, this::open);
+        if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            // By itself it would wait for up to two minutes, also for a member that has just returned.
+            channel.resetConnectBackoff();
+        }
+        return channel;
     }
 
-    /**
-     * As {@link #to}, for a member that may have just returned. After failures, a connection waits for longer and longer before it
-     * tries again; this makes it try at once.
-     */
-    Channel toReturned(String address) {
-        ManagedChannel channel = channels.computeIfAbsent(address, this::open);
-        channel.resetConnectBackoff();
-        return channel;
+    /** The open line to a member for one kind of request. */
+    Line line(String address, MethodDescriptor<byte[], byte[]> method) {
+        LineKey key = new LineKey(address, method);
+        Line line = lines.get(key);
+        if (line != null && line.isUsable()) {
+            return line;
+        }
+        if (line != null && lines.remove(key, line)) {
+            line.close();
+        }
+        // A call inherits the context of its thread, and would end with the request that this thread answers.
+        Context before = Context.ROOT.attach();
+        try {
+            return lines.computeIfAbsent(key, unused -> new Line(to(address), method));
+        } finally {
+            Context.ROOT.detach(before);
+        }
     }
 
     private ManagedChannel open(String address) {
         NettyChannelBuilder builder = NettyChannelBuilder.forTarget(address)
                 .proxyDetector(unused -> null)
-                .disableRetry()
+                .disableRetry().keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
                 .maxInboundMessageSize(MESSAGE_MAX)
                 .flowControlWindow(WINDOW);
         SslContext context = tls;

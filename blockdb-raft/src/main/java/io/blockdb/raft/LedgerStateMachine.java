@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import java.util.concurrent.atomic.AtomicLong;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.CorruptionException;
@@ -69,6 +70,9 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** The leader stops proposing while all that is under way still fits. */
     private static final long ROOM_BYTES = 64L << 20;
 
+    /** A proposal up to this size is read sooner than another thread wakes up. */
+    private static final int SMALL_BYTES = 8 << 10;
+
     /** Pause before an entry that could not be applied is tried again. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -77,8 +81,13 @@ final class LedgerStateMachine extends BaseStateMachine {
         /** A proposal was applied; null: it was void, because it was made for another term. */
         void applied(ProposalHead proposal, @Nullable Applied applied);
 
-        /** An entry of this term was applied. No entry of an earlier term follows. */
-        void reached(long term);
+        /** The log was applied up to an entry. No entry of an earlier term follows. */
+        void reached(long term, long index);
+
+        
+
+        /** The ledger has got the block of an entry from another member, so the outcomes of the entry are not known. */
+        void skipped();
 
         /** The last of this member's first {@code blocks} blocks differs from the leader's. */
         void differs(long blocks);
@@ -96,8 +105,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         AppliedPoint catchUp(String leaderAddress) throws IOException;
     }
 
-    /** Whether the request that this thread submits has got as far as {@link #startTransaction}. */
-    static final ThreadLocal<Boolean> BEGUN = ThreadLocal.withInitial(() -> false);
+    
 
     private final Engine engine;
     private final Clock clock;
@@ -110,6 +118,8 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     private volatile @Nullable RaftGroupId group;
     private volatile @Nullable SnapshotInfo snapshot;
+
+    private final AtomicLong bytesSinceSnapshot = new AtomicLong();
 
     /** The members that were logged last. */
     private volatile String members = "";
@@ -225,13 +235,14 @@ final class LedgerStateMachine extends BaseStateMachine {
     // ---- Proposals
 
     /** A proposal that is read and hashed while it is on its way to a majority. */
-    private static final class Decoded {
+    private final class Decoded {
         final ProposalHead head;
         final CompletableFuture<List<Batch>> batches;
 
-        Decoded(byte[] bytes, Executor decoders) throws IOException {
+        Decoded(byte[] bytes) throws IOException {
             ByteReader in = new ByteReader("Raft log", 0, bytes, 0, bytes.length);
             head = ProposalHead.read(in);
+            
             batches = CompletableFuture.supplyAsync(
                     () -> {
                         try {
@@ -240,15 +251,14 @@ final class LedgerStateMachine extends BaseStateMachine {
                             throw new UncheckedIOException(e);
                         }
                     },
-                    decoders);
+ bytes.length <= SMALL_BYTES ? Runnable::run : decoders);
         }
     }
 
     /** On the leader, before the entry is appended: adds the leader's time and newest block. */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
-        BEGUN.set(true);
-        byte[] proposal = request.getMessage().getContent().toByteArray();
+        byte[] proposal = ((Submission) request.getMessage()).take();
         LedgerPoint head = engine.head();
         ProposalHead.complete(
                 proposal, clock.micros(), head == null ? 0 : head.blocks(), head == null ? Hash.ZERO : head.lastHash());
@@ -256,7 +266,7 @@ final class LedgerStateMachine extends BaseStateMachine {
                 .setStateMachine(this)
                 .setClientRequest(request)
                 .setLogData(UnsafeByteOperations.unsafeWrap(proposal))
-                .setStateMachineContext(new Decoded(proposal, decoders))
+                .setStateMachineContext(new Decoded(proposal))
                 .build();
     }
 
@@ -273,7 +283,7 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     private Object decoded(LogEntryProto entry) {
         try {
-            return new Decoded(entry.getStateMachineLogEntry().getLogData().toByteArray(), decoders);
+            return new Decoded(entry.getStateMachineLogEntry().getLogData().toByteArray());
         } catch (IOException e) {
             return e;
         }
@@ -283,16 +293,12 @@ final class LedgerStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
         Object context = transaction.getStateMachineContext();
-        ProposalHead head;
-        Applied done;
         try {
             Object decoded = context == null ? decoded(entry) : context;
             if (decoded instanceof IOException e) {
                 throw e;
             }
-            Decoded proposal = (Decoded) decoded;
-            head = proposal.head;
-            done = applyWhenPossible(proposal, entry);
+            applyWhenPossible((Decoded) decoded, entry);
         } catch (DelayedException e) {
             throw e;
         } catch (IOException | RuntimeException | Error e) {
@@ -300,8 +306,9 @@ final class LedgerStateMachine extends BaseStateMachine {
             listener.failed(e);
             throw new IllegalStateException("entry " + entry.getIndex() + " cannot be applied", e);
         }
-        listener.applied(head, done);
-        listener.reached(entry.getTerm());
+        
+        bytesSinceSnapshot.addAndGet(entry.getStateMachineLogEntry().getLogData().size());
+        listener.reached(entry.getTerm(), entry.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);
     }
 
@@ -314,21 +321,29 @@ final class LedgerStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Applies an entry, and waits while this machine cannot store it. Returns null if the proposal is void. */
-    private @Nullable Applied applyWhenPossible(Decoded proposal, LogEntryProto entry) throws IOException {
+    /** Applies an entry, and waits while this machine cannot store it. Tells the listener the result. */
+    private void applyWhenPossible(Decoded proposal, LogEntryProto entry) throws IOException {
         List<Batch> batches = proposal.head.term() == entry.getTerm() ? batches(proposal) : null;
         Position position = position(entry.getTerm(), entry.getIndex());
         for (; ; ) {
             try {
+                boolean fetched;
+                Applied done;
                 synchronized (lock) {
                     long newestErasure = engine.newestErasure();
-                    Applied done = batches == null ? null : apply(proposal.head, batches, position);
+                    fetched = entry.getIndex() <= indexOfHead();
+                    done = batches == null || fetched ? null : apply(proposal.head, batches, position);
                     reached(entry.getTerm(), entry.getIndex());
-                    if (engine.newestErasure() != newestErasure) {
+                    if (fetched ? engine.hasErasures() : engine.newestErasure() != newestErasure) {
                         erased = applied;
                     }
-                    return done;
                 }
+                if (fetched) {
+                    listener.skipped();
+                } else {
+                    listener.applied(proposal.head, done);
+                }
+                return;
             } catch (IOException e) {
                 if (e instanceof CorruptionException
                         || engine.writeFailure() != null
@@ -381,8 +396,20 @@ final class LedgerStateMachine extends BaseStateMachine {
     @GuardedBy("lock")
     private void reached(long term, long index) {
         LedgerPoint head = engine.head();
-        applied = new AppliedPoint(term, index, head == null ? 0 : head.blocks());
+        if (index >= indexOfHead()) {
+            applied = new AppliedPoint(term, index, head == null ? 0 : head.blocks());
+        }
         updateLastAppliedTermIndex(term, index);
+    }
+
+    /**
+     * Index of the entry that made the newest block; -1 if this group did not make it. A transfer of blocks that broke off
+     * leaves it ahead of what Ratis has applied.
+     */
+    private long indexOfHead() {
+        LedgerPoint head = engine.head();
+        TermIndex entry = head == null ? null : termIndex(head.position());
+        return entry == null ? -1 : entry.getIndex();
     }
 
     /** Entries that are not proposals, such as a change of the members, take an index as well. */
@@ -392,7 +419,7 @@ final class LedgerStateMachine extends BaseStateMachine {
             super.notifyTermIndexUpdated(term, index);
             reached(term, index);
         }
-        listener.reached(term);
+        listener.reached(term, index);
     }
 
     @Override
@@ -443,6 +470,11 @@ final class LedgerStateMachine extends BaseStateMachine {
         return erased;
     }
 
+    /** Size of the proposals that were applied since the log was last purged. */
+    long bytesSinceSnapshot() {
+        return bytesSinceSnapshot.get();
+    }
+
     @Override
     public long takeSnapshot() throws IOException {
         AppliedPoint point = applied();
@@ -452,6 +484,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         engine.sync();
         point.write(directory, group());
         snapshot = new Snapshot(TermIndex.valueOf(point.term(), point.index()));
+        bytesSinceSnapshot.set(0);
         return point.index();
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Applied;
+import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Engine;
@@ -64,6 +65,8 @@ public final class RaftMember implements AutoCloseable {
     private final Group group = new Group();
     private final Channels channels;
     private final Proposer proposer;
+    private final CurrentReads reads;
+    private final CommitPushRpc.Demand demand = new CommitPushRpc.Demand();
     private final Membership membership;
     private final Agreement agreement;
     private final MemberKeys keys;
@@ -87,15 +90,16 @@ public final class RaftMember implements AutoCloseable {
         ExitUtils.disableSystemExit();
         this.config = config;
         this.options = config.options().withNodeName(config.nodeId()).withCheckpointAtClose(false);
-        ClusterSecret secret = config.secret();
-        GrpcTlsConfig tls = secret == null ? null : MemberTls.of(secret);
+        MemberCredentials credentials = config.credentials();
+        GrpcTlsConfig tls = credentials == null ? null : MemberTls.of(credentials);
         this.channels = new Channels(tls);
         this.agreement = new Agreement(
                 group, channels, threads.workers, () -> openDatabase().engine(), this::outvoted);
         this.keys = new MemberKeys(group, channels, this::openDatabase);
-        this.proposer = new Proposer(group, channels, config.raftAddress(), this::submit, agreement, threads.timer);
+        this.proposer = new Proposer(group, channels, config.raftAddress(), this::submit, agreement, threads.workers);
+        this.reads = new CurrentReads(group, channels, proposer, config.times().election());
         this.membership = new Membership(
-                group, channels, threads.workers, options.environment().clock(), this::info, proposer::awaitCurrent);
+                group, channels, threads.workers, options.environment().clock(), this::info, proposer::proposeNothing);
         this.database = open();
         this.directory = config.directory().resolve("raft");
         Files.createDirectories(directory);
@@ -117,16 +121,15 @@ public final class RaftMember implements AutoCloseable {
                 self,
                 group,
                 channels,
-                membership,
-                proposer,
-                threads.workers,
+                membership, reads, threads.workers,
                 () -> openDatabase().engine(),
                 this::found);
-        Parameters parameters = new Parameters();
+        Succession succession = new Succession(group, channels, threads.workers);
+        Parameters parameters = demand.asParameters();
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (builder, types) -> builder.addService(MemberService.define(new Service(), threads.workers))
-                        .intercept(RaftPort.membersOnly(() -> closing)));
+                        .permitKeepAliveTime(Channels.SILENCE_SECONDS / 2, TimeUnit.SECONDS).keepAliveTime(Channels.SILENCE_SECONDS, TimeUnit.SECONDS).intercept(RaftPort.membersOnly(() -> closing, succession::callBroke)));
         if (tls != null) {
             GrpcConfigKeys.TLS.setConf(parameters, tls);
         }
@@ -158,6 +161,7 @@ public final class RaftMember implements AutoCloseable {
         LedgerStateMachine machine = new LedgerStateMachine(
                 database.engine(), options.environment().clock(), directory, threads.decoders, new Applying());
         stateMachine = machine;
+        reads.reached(-1);
         return machine;
     }
 
@@ -173,7 +177,7 @@ public final class RaftMember implements AutoCloseable {
             member.server.start();
         } catch (IOException | RuntimeException e) {
             try (member) {
-                throw e instanceof IOException io ? io : new IOException("Raft does not start: " + e.getMessage(), e);
+                throw LogFiles.unusable(member.directory, e);
             }
         }
         Future<?> formation = member.threads.workers.submit(member.entrance::run);
@@ -210,8 +214,16 @@ public final class RaftMember implements AutoCloseable {
         }
 
         @Override
-        public void reached(long term) {
+        public void reached(long term, long index) {
             proposer.reached(term);
+            reads.reached(index);
+        }
+
+        
+
+        @Override
+        public void skipped() {
+            proposer.giveUp();
         }
 
         @Override
@@ -238,8 +250,9 @@ public final class RaftMember implements AutoCloseable {
                 throw new IOException("this member belongs to no group");
             }
             AppliedPoint point =
-                    CatchUp.fetch(channels.to(leaderAddress), leaderAddress, database.engine(), machine::append);
+                    CatchUp.fetch(channels, leaderAddress, entrance.others(), database.engine(), machine::append);
             point.write(directory, id);
+            skipped();
             return point;
         }
     }
@@ -299,14 +312,14 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /** Proposes, because this member leads. */
-    private CompletableFuture<Submitted> submit(byte[] proposal) {
+    private Submitted submit(byte[] proposal) {
         LedgerStateMachine machine = stateMachine;
         if (clocks.isWrong()) {
-            return CompletableFuture.completedFuture(Submitted.NOT_APPENDED);
+            return Submitted.NOT_APPENDED;
         }
         return machine == null || machine.hasRoom()
                 ? group.submit(proposal)
-                : CompletableFuture.completedFuture(Submitted.DISK_FULL);
+                : Submitted.DISK_FULL;
     }
 
     /**
@@ -336,8 +349,15 @@ public final class RaftMember implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Submitted> propose(byte[] proposal) {
+        public Submitted propose(byte[] proposal) {
+            demand.note();
             return submit(proposal);
+        }
+
+        @Override
+        public LogState logState() {
+            demand.note();
+            return LogState.of(group.division());
         }
 
         @Override
@@ -398,7 +418,7 @@ public final class RaftMember implements AutoCloseable {
         /** Waits until this member has the blocks that another one has signed. */
         private Checkpoint awaitBlocks(Checkpoint signed) {
             long begin = System.nanoTime();
-            while (blocks(database.engine()) < signed.treeSize() && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
+            while (CatchUp.blocks(database.engine()) < signed.treeSize() && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
                 LockSupport.parkNanos(COSIGN_STEP_NANOS);
             }
             return signed;
@@ -409,47 +429,17 @@ public final class RaftMember implements AutoCloseable {
             LedgerStateMachine machine = stateMachine;
             AppliedPoint point = machine == null ? null : machine.applied();
             Engine engine = database.engine();
-            CatchUp.send(engine, fromHeight, point == null ? new AppliedPoint(0, -1, blocks(engine)) : point, sink);
+            CatchUp.send(engine, fromHeight, point == null ? new AppliedPoint(0, -1, CatchUp.blocks(engine)) : point, sink);
         }
     }
 
-    private static long blocks(Engine engine) {
-        LedgerPoint head = engine.head();
-        return head == null ? 0 : head.blocks();
-    }
+    
 
     private MemberInfo info() {
-        Engine engine = database.engine();
-        LedgerPoint head = engine.head();
-        RaftServer.Division division = group.division();
-        String leader = group.leader();
-        AppliedPoint erased = erased();
-        return new MemberInfo(
-                config.nodeId(),
-                config.raftAddress(),
-                config.httpAddress(),
-                division == null ? null : division.getGroup().getGroupId().getUuid(),
-                // Ratis has no role for a moment while it starts.
-                division == null ? "" : Objects.toString(division.getInfo().getCurrentRole(), ""),
-                leader == null ? "" : leader,
-                group.term(),
-                String.join(
-                        " ",
-                        group.peers().stream()
-                                .map(peer -> peer.getId().toString())
-                                .toList()),
-                String.valueOf(engine.ledgerId() == null ? "" : engine.ledgerId()),
-                head == null ? 0 : head.blocks(),
-                head == null ? "" : head.lastHash().toString(),
-                options.environment().clock().micros(),
-                engine.pendingErasures() > 0 || purge.holdsErased(),
-                erased == null ? 0 : erased.blocks());
+        return MemberInfo.of(config, group, database.engine(), purge);
     }
 
-    private @Nullable AppliedPoint erased() {
-        LedgerStateMachine machine = stateMachine;
-        return machine == null ? null : machine.erased();
-    }
+    
 
     // ---- What the server and programs use
 
@@ -497,12 +487,25 @@ public final class RaftMember implements AutoCloseable {
 
     /** Completes once this member has applied everything that was committed anywhere before the call. */
     public CompletableFuture<Void> awaitCurrent() {
-        return proposer.awaitCurrent();
+        return reads.awaitCurrent();
     }
 
     /** How long ago this member last had applied everything that was committed; {@link Long#MAX_VALUE} if it never had. */
     public long lagMillis() {
-        return proposer.lagMillis();
+        return reads.lagMillis();
+    }
+
+    /** Age of the block at a height, or of this member's newest block if that is lower; 0 if it cannot be read. */
+    public long ageMillis(long height) {
+        Engine engine = database.engine();
+        long blocks = Math.min(height + 1, CatchUp.blocks(engine));
+        try {
+            long now = options.environment().clock().micros();
+            return blocks == 0 ? 0 : Math.max(0, now - engine.pointAt(blocks).timestamp()) / 1000;
+        } catch (IOException e) {
+            LOG.debug("block {} cannot be read", blocks - 1, e);
+            return 0;
+        }
     }
 
     /** Whether this member leads the cluster and takes proposals. */

@@ -137,11 +137,10 @@ final class ClusterJoin {
             throw new IOException("database.anchor_path (" + config.database().anchorPath()
                     + ") belongs to this server's own ledger: choose a new path, and " + startAnother(address));
         }
-        if (config.auth().enabled()
-                && !config.cluster().hasSecret()
-                && !Exposure.of(config).loopback()) {
+        Exposure exposure = Exposure.of(config.joining(address));
+        if (exposure.authenticated() && exposure.clustered() && !exposure.loopback()) {
             throw new IOException("this server requires authentication, but its port for members would be open to"
-                    + " anyone: restart it with the CLUSTER_SECRET of the cluster");
+                    + " anyone: restart it with the CLUSTER_SECRET of the cluster, or cluster.certificate");
         }
     }
 
@@ -189,7 +188,7 @@ final class ClusterJoin {
                 if (!files.hasCopied()) {
                     server.restart(files::recover);
                     throw notJoined(cause + ". Check that " + address + " is in a cluster, and that both servers have"
-                            + " the same CLUSTER_SECRET");
+                            + " the same CLUSTER_SECRET or certificate authority");
                 }
                 answer.completeExceptionally(stillJoining());
             }

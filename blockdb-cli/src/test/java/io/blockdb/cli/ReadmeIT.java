@@ -29,7 +29,8 @@ final class ReadmeIT {
     void firstScreenShowsTheRealOutput() throws Exception {
         StringBuilder script = new StringBuilder("set -eu\ncd '" + temp + "'\nmkdir target\n");
         StringBuilder shown = new StringBuilder();
-        for (String line : blocks("<!-- first screen -->", "console").get(0).lines().toList()) {
+        for (String line :
+                blocks("<!-- first screen -->", "console").get(0).lines().toList()) {
             if (line.startsWith("$ ")) {
                 script.append(line.substring(2)).append('\n');
             } else if (!line.endsWith("…")) {

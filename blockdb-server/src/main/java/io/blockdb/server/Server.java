@@ -66,7 +66,8 @@ public final class Server implements AutoCloseable {
      * @throws IOException if a certificate cannot be used
      */
     static Server listen(ServerConfig config) throws IOException {
-        Certificates certificates = Certificates.read(config.tls(), Clocks.calendar().instant());
+        Certificates certificates =
+                Certificates.read(config.tls(), Clocks.calendar().instant());
         JoinFiles files = new JoinFiles(config.database().dataDir());
         files.recover();
         Server server = new Server(config, files, Serving.start(files.applyTo(config), certificates));
@@ -83,8 +84,14 @@ public final class Server implements AutoCloseable {
     }
 
     private synchronized void startRedis(@Nullable Certificates certificates) throws IOException {
-        redis = RedisServer.start(config, certificates, serving.node(), serving.gate(), serving.metrics(),
-                Version.number(), new ClusterJoin(this, config, files)::start);
+        redis = RedisServer.start(
+                config,
+                certificates,
+                serving.node(),
+                serving.gate(),
+                serving.metrics(),
+                Version.number(),
+                new ClusterJoin(this, config, files)::start);
     }
 
     /** Fails once {@link #close} was called. */
@@ -129,7 +136,8 @@ public final class Server implements AutoCloseable {
                 redis.serve(serving.node(), serving.gate(), serving.metrics());
             }
         } catch (IOException | RuntimeException e) {
-            IOException fatal = new IOException("the server cannot continue after CLUSTERJOIN: " + FileFailure.text(e) + ". Start it again", e);
+            IOException fatal = new IOException(
+                    "the server cannot continue after CLUSTERJOIN: " + FileFailure.text(e) + ". Start it again", e);
             failure.complete(fatal);
             throw fatal;
         }

@@ -35,8 +35,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-record Serving(ServerConfig config, Node node, Gate gate, Feed feed, TransactionResource transactions, HttpServer http,
-        Metrics metrics, Warnings warnings, AtomicReference<@Nullable Certificates> shown) implements AutoCloseable {
+record Serving(
+        ServerConfig config,
+        Node node,
+        Gate gate,
+        Feed feed,
+        TransactionResource transactions,
+        HttpServer http,
+        Metrics metrics,
+        Warnings warnings,
+        AtomicReference<@Nullable Certificates> shown)
+        implements AutoCloseable {
     /** Listens for HTTP, and returns while the database is still being opened. */
     static Serving start(ServerConfig config, @Nullable Certificates certificates) throws IOException {
         InstantSource clock = Clocks.calendar();
@@ -114,7 +123,8 @@ record Serving(ServerConfig config, Node node, Gate gate, Feed feed, Transaction
     /** Ends the streams of watchers, stops accepting requests, finishes those in progress, and closes the database. */
     @Override
     public void close() throws IOException {
-        try (metrics; node) {
+        try (metrics;
+                node) {
             feed.close();
             http.close();
             transactions.close();

@@ -35,7 +35,9 @@ public record Peer(String id, String host, int port, int raftPort) {
 
     /** Whether a text is {@code host:port} of a node whose port for peers can be the default one. */
     public static boolean isAddress(String text) {
-        return parse("id:" + text).filter(peer -> text.equals(peer.host + ":" + peer.port)).isPresent();
+        return parse("id:" + text)
+                .filter(peer -> text.equals(peer.host + ":" + peer.port))
+                .isPresent();
     }
 
     /** Parses a peer; empty if the text is not valid. */

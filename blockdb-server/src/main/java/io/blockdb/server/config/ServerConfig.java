@@ -326,7 +326,21 @@ public record ServerConfig(
 
     /** The same settings with {@code cluster.join} set to the address of a member. */
     public ServerConfig joining(String address) {
-        Cluster joining = new Cluster(cluster.nodeId, cluster.name, cluster.peers, cluster.own, address, cluster.raftPort, cluster.secret, cluster.secretFile, cluster.certificate, cluster.heartbeatInterval, cluster.electionTimeout, cluster.maxClockSkew, cluster.enableTransactions, cluster.transactionTimeout);
+        Cluster joining = new Cluster(
+                cluster.nodeId,
+                cluster.name,
+                cluster.peers,
+                cluster.own,
+                address,
+                cluster.raftPort,
+                cluster.secret,
+                cluster.secretFile,
+                cluster.certificate,
+                cluster.heartbeatInterval,
+                cluster.electionTimeout,
+                cluster.maxClockSkew,
+                cluster.enableTransactions,
+                cluster.transactionTimeout);
         return new ServerConfig(database, server, tls, limits, joining, auth, logging, redis);
     }
 

@@ -14,18 +14,18 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
-import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
@@ -66,10 +66,16 @@ public final class RedisServer implements AutoCloseable {
     private final String version;
     private final Function<String, CompletableFuture<?>> joins;
 
-    private RedisServer(ServerConnector connector, @Nullable TlsContext tls, ServerConfig config, String version, Function<String, CompletableFuture<?>> joins) {
+    private RedisServer(
+            ServerConnector connector,
+            @Nullable TlsContext tls,
+            ServerConfig config,
+            String version,
+            Function<String, CompletableFuture<?>> joins) {
         this.server = connector.getServer();
         this.connector = connector;
-        this.factory = new Factory(new Answers(server.getThreadPool(), Runtime.getRuntime().availableProcessors()));
+        this.factory = new Factory(
+                new Answers(server.getThreadPool(), Runtime.getRuntime().availableProcessors()));
         this.tls = tls;
         this.config = config;
         this.version = version;
@@ -90,7 +96,8 @@ public final class RedisServer implements AutoCloseable {
             Node node,
             Gate gate,
             Metrics metrics,
-            String version, Function<String, CompletableFuture<?>> joins)
+            String version,
+            Function<String, CompletableFuture<?>> joins)
             throws IOException {
         QueuedThreadPool threads = new QueuedThreadPool(config.server().threadsMax());
         threads.setName("blockdb-redis");
@@ -145,13 +152,15 @@ public final class RedisServer implements AutoCloseable {
     public void serve(Node node, Gate gate, Metrics metrics) {
         int connectionsMax = FileHandles.of(config).redisConnections();
         // Commands that take long leave threads for the others.
-        Executor workers = new Answers(server.getThreadPool(), Math.max(1, config.server().threadsMax() / 2));
+        Executor workers =
+                new Answers(server.getThreadPool(), Math.max(1, config.server().threadsMax() / 2));
         RedisTables tables = new RedisTables(node);
         KeyCommands keys = new KeyCommands(
                 new ScanCursors(node),
                 config.limits().pageEntries(),
                 config.server().requestTimeout().toNanos());
-        Map<String, Command> commands = new ServerCommands(node, version, connector.getLocalPort(), connectionsMax, joins)
+        Map<String, Command> commands = new ServerCommands(
+                        node, version, connector.getLocalPort(), connectionsMax, joins)
                 .with(List.of(
                         StringCommands.all(),
                         ExpiryCommands.all(),
@@ -269,7 +278,8 @@ public final class RedisServer implements AutoCloseable {
         long begun = System.nanoTime();
         connector.close();
         factory.open.forEach(Connection::endSoon);
-        while (!factory.open.isEmpty() && System.nanoTime() - begun < config.server().shutdownTimeout().toNanos()) {
+        while (!factory.open.isEmpty()
+                && System.nanoTime() - begun < config.server().shutdownTimeout().toNanos()) {
             LockSupport.parkNanos(LOOK_NANOS);
         }
         try {

@@ -1,5 +1,6 @@
 package io.blockdb.server.redis;
 
+import io.blockdb.server.config.Peer;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.ForbiddenException;
@@ -15,7 +16,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import io.blockdb.server.config.Peer;
 
 /** The commands about the server. */
 final class ServerCommands {
@@ -44,7 +44,8 @@ final class ServerCommands {
     private final int connectionsMax;
     private final Map<String, Command> commands = new TreeMap<>();
 
-    ServerCommands(Node node, String version, int port, int connectionsMax, Function<String, CompletableFuture<?>> joins) {
+    ServerCommands(
+            Node node, String version, int port, int connectionsMax, Function<String, CompletableFuture<?>> joins) {
         this.joins = joins;
         this.node = node;
         this.version = version;

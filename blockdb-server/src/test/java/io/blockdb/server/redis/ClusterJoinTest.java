@@ -145,7 +145,11 @@ class ClusterJoinTest {
     }
 
     private static String ledger(RedisFixture server) throws IOException {
-        return ask(server, "INFO").lines().filter(line -> line.startsWith("ledger_id:")).findFirst().orElseThrow();
+        return ask(server, "INFO")
+                .lines()
+                .filter(line -> line.startsWith("ledger_id:"))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static String ask(RedisFixture server, String... words) throws IOException {

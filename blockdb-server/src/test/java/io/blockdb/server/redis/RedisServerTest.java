@@ -69,7 +69,8 @@ class RedisServerTest {
     void aWriteDoesNotOvertakeOneThatWaitsForALock() throws Exception {
         try (RespClient client = server.connect()) {
             assertEquals("+OK", client.ask("SET", "locked", "0"));
-            String transaction = "/api/v1/tx/" + post("/api/v1/tx", "{}").replaceAll("(?s).*\"tx_id\":\"([^\"]+).*", "$1");
+            String transaction =
+                    "/api/v1/tx/" + post("/api/v1/tx", "{}").replaceAll("(?s).*\"tx_id\":\"([^\"]+).*", "$1");
             post(transaction + "/get", "{\"table\":\"redis\",\"key\":\"locked\",\"for_update\":true}");
 
             client.raw(RespClient.latin("MSET locked 1 ordered 1\r\nSET ordered 2\r\nSET ordered 3\r\n"));
@@ -85,7 +86,9 @@ class RedisServerTest {
     }
 
     private static String post(String path, String json) throws IOException {
-        URLConnection connection = URI.create("http://127.0.0.1:" + server.httpPort() + path).toURL().openConnection();
+        URLConnection connection = URI.create("http://127.0.0.1:" + server.httpPort() + path)
+                .toURL()
+                .openConnection();
         connection.setDoOutput(true);
         connection.setRequestProperty("Content-Type", "application/json");
         connection.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));

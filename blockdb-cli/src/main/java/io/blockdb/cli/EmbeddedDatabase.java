@@ -96,8 +96,10 @@ public final class EmbeddedDatabase implements Database {
     }
 
     @Override
-    public Commit createIndex(TableName table, String name, String fields, CopyProgress progress) throws IOException {
-        Commit commit = db.createIndex(table, name, fields, "");
+    public Commit createIndex(TableName table, String name, String fields, boolean unique, CopyProgress progress)
+            throws IOException {
+        Commit commit =
+                unique ? db.createUniqueIndex(table, name, fields, "") : db.createIndex(table, name, fields, "");
         db.buildIndexes(progress);
         return commit;
     }

@@ -21,12 +21,13 @@ import picocli.CommandLine.Parameters;
             "",
             "'find' uses an index if its conditions, or its order, need the first field. Put fields that are",
             "compared with = first, then the field of the order, with :desc if the greatest value comes first.",
-            "An index is built from the ledger and takes no part in writes. Searches go on meanwhile. A server",
+            "An index is built from the ledger. Searches and writes go on meanwhile. A server",
             "builds it in the background; 'index list' shows how far it is.",
             "",
             "Examples:",
             "  blockdb-cli index create invoices by_customer --field customer.id --field date:desc",
-            "  blockdb-cli index create invoices by_total --field total:number"
+            "  blockdb-cli index create invoices by_total --field total:number",
+            "  blockdb-cli index create users by_email --field email --unique"
         })
 final class IndexCreateCommand extends BaseCommand {
     @Parameters(index = "0", paramLabel = TableOption.LABEL, description = "The table.")
@@ -37,6 +38,11 @@ final class IndexCreateCommand extends BaseCommand {
 
     @Option(names = "--field", paramLabel = "FIELD", required = true, description = "A field; give up to 8.")
     private List<String> fields = new ArrayList<>();
+
+    @Option(
+            names = "--unique",
+            description = "Refuse a write if another key has the same values in these fields. Only for a new table.")
+    private boolean unique;
 
     @Override
     protected List<OutputFormat> formats() {
@@ -53,6 +59,7 @@ final class IndexCreateCommand extends BaseCommand {
                         of,
                         name,
                         String.join(", ", fields),
+                        unique,
                         (done, total) -> bar.showWithTimeLeft(done, total, Counts.format(done, "entry")));
             }
         });

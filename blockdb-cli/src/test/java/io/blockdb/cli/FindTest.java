@@ -83,6 +83,15 @@ final class FindTest {
     }
 
     @Test
+    void aUniqueIndexRefusesASecondKey() {
+        cli.run("index", "create", "default", "by_n", "--field", "n", "--unique")
+                .done();
+        assertTrue(cli.run("index", "list").done().contains("\"unique\":true"));
+        cli.run("put", "a", "{\"n\":1}").done();
+        assertTrue(cli.run("put", "b", "{\"n\":1}").err().contains("unique index 'by_n' of table 'default' forbids"));
+    }
+
+    @Test
     void refusesWhatItCannotRead() {
         cli.run(arguments("--where", "customer"))
                 .failed(

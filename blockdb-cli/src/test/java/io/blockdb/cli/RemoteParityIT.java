@@ -258,6 +258,7 @@ class RemoteParityIT {
         same("find", "none");
         same("index", "create", "default", "by_n", "--field", "n").done();
         same("index", "create", "default", "by_n", "--field", "m");
+        same("index", "create", "default", "by_m", "--field", "m", "--unique");
         same("find", "--where", "n >= 90 and n < 95", "--order", "n", "--limit", "120")
                 .done();
         same("index", "delete", "default", "by_n").done();

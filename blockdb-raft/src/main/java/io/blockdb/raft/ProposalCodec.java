@@ -58,6 +58,7 @@ final class ProposalCodec {
     private static final int END_TRANSACTION = 19;
     private static final int CREATE_INDEX = 20;
     private static final int DELETE_INDEX = 21;
+    private static final int CREATE_UNIQUE_INDEX = 22;
 
     private ProposalCodec() {}
 
@@ -142,7 +143,9 @@ final class ProposalCodec {
             out.u8(end.committed() ? 1 : 0);
             text(out, end.reason());
         } else if (operation instanceof Operation.CreateIndex create) {
-            text(out.u8(CREATE_INDEX), create.table().toString());
+            text(
+                    out.u8(create.unique() ? CREATE_UNIQUE_INDEX : CREATE_INDEX),
+                    create.table().toString());
             text(out, create.name());
             text(out, create.fields());
         } else if (operation instanceof Operation.DeleteIndex delete) {
@@ -258,7 +261,8 @@ final class ProposalCodec {
             case ERASE -> new Operation.Erase(in.i64(), text(in));
             case RAISE_LEVEL -> new Operation.RaiseLevel(length(in), text(in));
             case END_TRANSACTION -> new Operation.EndTransaction(text(in), in.u8() == 1, text(in));
-            case CREATE_INDEX -> new Operation.CreateIndex(table(in), text(in), text(in));
+            case CREATE_INDEX -> new Operation.CreateIndex(table(in), text(in), text(in), false);
+            case CREATE_UNIQUE_INDEX -> new Operation.CreateIndex(table(in), text(in), text(in), true);
             case DELETE_INDEX -> new Operation.DeleteIndex(table(in), text(in));
             case ADD_PRINCIPAL -> new Operation.AddPrincipal(Principal.of(text(in), text(in), grants(in)));
             case CHANGE_GRANTS -> new Operation.ChangeGrants(text(in), grants(in), grants(in));

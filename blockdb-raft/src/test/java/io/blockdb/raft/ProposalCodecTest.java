@@ -142,8 +142,10 @@ class ProposalCodecTest {
 
     @Test
     void indexesAreDeclaredByOperations() throws IOException {
-        List<Operation> operations =
-                List.of(new Operation.CreateIndex(NOTES, "i", "a,b:desc"), new Operation.DeleteIndex(NOTES, "i"));
+        List<Operation> operations = List.of(
+                new Operation.CreateIndex(NOTES, "i", "a,b:desc", false),
+                new Operation.CreateIndex(NOTES, "u", "a", true),
+                new Operation.DeleteIndex(NOTES, "i"));
         byte[] bytes =
                 encode(List.of(new Batch("", operations, Collections.nCopies(operations.size(), Batch.NO_SALT), null)));
         assertEquals(

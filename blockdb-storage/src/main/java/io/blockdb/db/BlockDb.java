@@ -92,7 +92,7 @@ public final class BlockDb implements AutoCloseable {
         this.views = new Views(engine, clock, blocks);
         this.transactions = new Transactions(views::snapshot, engine.catalog(), writes, engine.timings());
         this.erasing = new Erasing(engine, directory, options.environment().fileSystem());
-        this.fieldIndexes = new FieldIndexes(directory, options, engine, views::now);
+        this.fieldIndexes = new FieldIndexes(directory, options, engine);
         engine.begin(fieldIndexes);
         fieldIndexes.published();
         this.figures = new StatsReader(directory, options, engine, maintenance, recoveryNotes);
@@ -301,9 +301,18 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        List<Operation> create = List.of(new Operation.CreateIndex(table, name, fields));
-        fieldIndexes.raiseLevel(writes);
-        return writes.system(create, author);
+        return fieldIndexes.create(writes, new Operation.CreateIndex(table, name, fields, false), author);
+    }
+
+    /**
+     * As {@link #createIndex}. From now on a write is refused with {@link RefusedException.Reason#DUPLICATE_VALUE} if
+     * another key has the same values in these fields.
+     *
+     * @throws RefusedException also if the table was ever written to
+     */
+    public Commit createUniqueIndex(TableName table, String name, String fields, String author) throws IOException {
+        checkOpen();
+        return fieldIndexes.create(writes, new Operation.CreateIndex(table, name, fields, true), author);
     }
 
     /**
@@ -692,7 +701,7 @@ public final class BlockDb implements AutoCloseable {
         VerifyReport report = Verifier.open(
                         directory, options, open, Opener::openIndex, scope, progress, System::nanoTime)
                 .runWhile(this::checkOpen);
-        return fieldIndexes.verify(report, scope);
+        return new FieldIndexVerifier(engine, options).addTo(report, scope);
     }
 
     /**
@@ -710,13 +719,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public static VerifyReport verify(Path directory, Options options, VerifyScope scope, VerifyProgress progress)
             throws IOException {
-        VerifyReport report = Verifier.closed(directory, options, Opener::openIndex, scope, progress, System::nanoTime);
-        if (!report.valid() || !FieldIndexes.exist(directory, options)) {
-            return report;
-        }
-        try (BlockDb database = open(directory, options.withReadOnly(true))) {
-            return database.fieldIndexes.verify(report, scope);
-        }
+        return FieldIndexVerifier.verifyClosed(directory, options, scope, progress);
     }
 
     // ---- Copies

@@ -54,6 +54,7 @@ public final class Engine {
     private final Lock commitLock;
 
     private final Publication publication;
+    private final UniqueLookup unique = new UniqueLookup(this);
 
     /** Changed under {@link #commitLock}. */
     private volatile int level;
@@ -177,6 +178,7 @@ public final class Engine {
      * <li>for another call of {@code apply}, {@link #appendVerified} or {@link #publish}, and briefly while a rebuilt
      *   ledger tree is put in place;
      * <li>for reads that the decision needs, and for the write of the block;
+     * <li>for a unique index of a table that is written to, while it is flushed or, if its files are lost, rebuilt;
      * <li>for a sync, but only when a ledger segment is full, about once every {@link Options#segmentSize} bytes;
      * <li>while {@link Options#memtablesMax} memtables wait to be flushed, or too many SSTables wait to be compacted.
      *   With shared {@link Resources}, also while their memory is used up and a memtable waits. There is no time limit.
@@ -232,7 +234,7 @@ public final class Engine {
         LedgerId id = before == null ? proposal.ledgerId() : ledgerId;
         Standing standing =
                 new Standing(index, before == null ? null : ledger, lastBlock, before == null ? 0 : before.entries());
-        Decider decider = new BatchDecider(standing, catalog, level, id, timestamp, proposal.timestamp());
+        Decider decider = new BatchDecider(standing, catalog, unique, level, id, timestamp, proposal.timestamp());
         List<Decision> decisions = new ArrayList<>(proposal.batches().size());
         for (Batch batch : proposal.batches()) {
             String unfit = timestamp > EntryLeaf.NUMBER_MAX

@@ -3,16 +3,16 @@ package io.blockdb.db;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
-import io.blockdb.db.audit.FieldIndexAudit;
+import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.rules.LevelTable;
-import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -23,8 +23,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,9 +33,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The declared indexes of an open database. They follow the ledger: a background thread reads what was written and adds
  * it, and a search first adds what it lacks. So writes do nothing for them, and a new index is built in the same way as
- * an old one is kept up to date.
+ * an old one is kept up to date. Only a write to a table with a unique index waits for that index ({@link
+ * UniqueLookup}).
  *
- * <p>Threading: any thread.
+ * <p>Threading: any thread. Locks are taken in this order: the commit lock, this object, {@link DeclaredIndex#adding}.
  */
 final class FieldIndexes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndexes.class);
@@ -57,13 +59,13 @@ final class FieldIndexes implements AutoCloseable {
     /** With fewer entries in memory, a close flushes nothing, and the next open reads them again. */
     private static final long FLUSHED_AT_CLOSE_MIN = 10_000;
 
-    /** How often an index is compared again if values were erased meanwhile. */
-    private static final int VERIFIED_AGAIN = 5;
+    /** With more full memtables, whoever adds entries flushes first. */
+    private static final int FULL_MEMTABLES_MAX = 1;
 
     private static final long PAUSE_AFTER_FAILURE_NANOS = 1_000_000_000;
 
     private final Engine engine;
-    private final Supplier<View> now;
+    private final DataDirectory data;
     private final Options options;
     private final Path directory;
 
@@ -73,15 +75,21 @@ final class FieldIndexes implements AutoCloseable {
     /** All entries of {@code _indexes} with a lower sequence are considered in {@link #declared}. */
     private volatile long known;
 
+    /** Whether {@link #declared} must be read again although no declaration has changed. */
+    private volatile boolean stale = true;
+
+    /** Fair, so that a search gets its turn while another index is built. */
+    private final Lock adding = new ReentrantLock(true);
+
     private final Thread thread = new Thread(this::run, "blockdb-find");
 
     private final AtomicBoolean started = new AtomicBoolean();
 
     private volatile boolean closed;
 
-    FieldIndexes(DataDirectory directory, Options options, Engine engine, Supplier<View> now) {
+    FieldIndexes(DataDirectory directory, Options options, Engine engine) {
         this.engine = engine;
-        this.now = now;
+        this.data = directory;
         this.options = options.withMemtableSizeLimit(Math.min(MEMTABLE_MAX, options.memtableSizeLimit()));
         this.directory = directory.index();
         thread.setDaemon(true);
@@ -90,26 +98,20 @@ final class FieldIndexes implements AutoCloseable {
         }
     }
 
-    /** Whether a data directory has files of such indexes. */
-    static boolean exist(Path dataDirectory, Options options) throws IOException {
-        FileSystem fileSystem = options.environment().fileSystem();
-        Path index = dataDirectory.resolve("index");
-        return fileSystem.exists(index) && fileSystem.list(index).stream().anyMatch(FieldIndexes::isIndex);
-    }
-
     private static boolean isIndex(String fileName) {
         return fileName.chars().allMatch(c -> c >= '0' && c <= '9');
     }
 
     /** Called after every publication, and when the database is open. */
     void published() {
-        if (engine.level() < IndexesTable.LEVEL) {
+        if (engine.level() < IndexesTable.LEVEL || options.readOnly()) {
             return;
         }
-        boolean behind = isOutdated();
         long entries = engine.published().entries();
+        boolean behind = isOutdated(entries);
         for (DeclaredIndex each : declared.values()) {
-            behind |= entries - each.index().reached().entries() > BEHIND_MAX;
+            behind |= entries - each.index().reached().entries() > BEHIND_MAX
+                    || each.index().fullMemtables() > 0;
         }
         if (behind && !closed) {
             if (started.compareAndSet(false, true)) {
@@ -125,10 +127,8 @@ final class FieldIndexes implements AutoCloseable {
             try {
                 boolean more = false;
                 for (DeclaredIndex each : current().values()) {
-                    more |= each.index().reached().entries()
-                                    < engine.published().entries()
-                            && add(each);
-                    more |= each.index().maintain();
+                    more |= add(each, engine.published().entries());
+                    more |= maintain(each);
                 }
                 failures = 0;
                 if (!more && !closed) {
@@ -140,7 +140,7 @@ final class FieldIndexes implements AutoCloseable {
                     if (Integer.bitCount(failures) == 1) { // the 1st, 2nd, 4th, 8th … in a row
                         LOG.warn("an index of fields could not be updated, and this is tried again: {}", e.toString());
                     }
-                    repair(e);
+
                     LockSupport.parkNanos(this, PAUSE_AFTER_FAILURE_NANOS);
                 }
             }
@@ -154,57 +154,91 @@ final class FieldIndexes implements AutoCloseable {
                 || cause instanceof NoSuchFileException;
     }
 
-    /** Builds the indexes again if a failure says that they are damaged. */
-    synchronized void repair(Exception cause) {
-        if (isDamage(cause) && !options.readOnly() && !closed) {
-            for (DeclaredIndex each : declared.values()) {
-                each.index().close();
-                drop(each.sequence());
-            }
-            declared = Map.of();
-            known = 0;
+    private boolean maintain(DeclaredIndex index) throws IOException {
+        try {
+            return index.index().maintain();
+        } catch (IOException e) {
+            repair(index, e);
+            throw e;
         }
     }
 
-    private boolean isOutdated() {
-        if (options.readOnly()) {
-            return engine.published().entries() > known; // Another process may have declared an index.
+    /**
+     * Replaces an index if a failure says that it is damaged, and returns whether it did. A writer builds it again. A
+     * reader opens it again if a writer has changed its files.
+     */
+    boolean repair(DeclaredIndex index, Exception cause) throws IOException {
+        boolean helps = isDamage(cause) && (!options.readOnly() || index.index().isOvertaken());
+        if (helps) {
+            replace(index);
+            published();
         }
-        return known == 0
-                || (engine.index().newestDeclaration() >= known
-                        && engine.published().entries() > engine.index().newestDeclaration());
+        return helps;
+    }
+
+    /** Closes an index, so that its next user opens it again. A writer also deletes its files. */
+    synchronized void replace(DeclaredIndex index) {
+        if (!closed && !index.isClosed()) {
+            stale = true;
+            index.close();
+            if (!options.readOnly()) {
+                drop(index.sequence());
+            }
+        }
+    }
+
+    private boolean isOutdated(long entries) {
+        // A reader does not insert every declaration: it finds some in the files of another process.
+        return stale
+                || (entries > known && (options.readOnly() || engine.index().newestDeclaration() >= known));
     }
 
     /** The declared indexes, as of now. */
-    private Map<Long, DeclaredIndex> current() throws IOException {
-        if (engine.level() >= IndexesTable.LEVEL && isOutdated()) {
-            refresh();
+    Map<Long, DeclaredIndex> current() throws IOException {
+        return declared(engine.published().entries());
+    }
+
+    /** The indexes after at least so many entries, by the sequence of their declaration. */
+    Map<Long, DeclaredIndex> declared(long entries) throws IOException {
+        if (engine.level() >= IndexesTable.LEVEL && isOutdated(entries)) {
+            refresh(entries);
         }
         return declared;
     }
 
-    private synchronized void refresh() throws IOException {
-        if (closed || !isOutdated()) {
-            return;
-        }
-        View view = now.get();
-        Map<Long, DeclaredIndex> before = declared;
-        Map<Long, DeclaredIndex> after = new TreeMap<>();
-        try (Cursor cursor = view.cursor(SystemTables.INDEXES, KeyRange.all())) {
+    /** The active declarations after so many entries, sorted by their sequence. */
+    static Map<Long, IndexesTable.Entry> declarations(Engine engine, long entries) throws IOException {
+        Map<Long, IndexesTable.Entry> active = new TreeMap<>();
+        try (Cursor cursor =
+                new View(engine, entries, 0, engine.damage()).cursor(SystemTables.INDEXES, KeyRange.all())) {
             while (cursor.next()) {
                 IndexesTable.Entry entry = IndexesTable.parse(cursor.key(), cursor.value());
-                long sequence = cursor.sequence();
                 if (entry.active()) {
-                    DeclaredIndex open = before.get(sequence);
-                    after.put(sequence, open != null ? open : open(entry, sequence));
+                    active.put(cursor.sequence(), entry);
                 }
             }
         }
+        return active;
+    }
+
+    private synchronized void refresh(long wanted) throws IOException {
+        if (closed || !isOutdated(wanted)) {
+            return;
+        }
+        long entries = Math.max(known, wanted);
+        Map<Long, DeclaredIndex> before = declared;
+        Map<Long, DeclaredIndex> after = new TreeMap<>();
+        for (Map.Entry<Long, IndexesTable.Entry> each :
+                declarations(engine, entries).entrySet()) {
+            DeclaredIndex open = before.get(each.getKey());
+            after.put(each.getKey(), open != null && !open.isClosed() ? open : open(each.getValue(), each.getKey()));
+        }
         declared = after;
-        known = view.entries();
+        known = entries;
+        stale = false;
         for (DeclaredIndex each : before.values()) {
             if (!after.containsKey(each.sequence())) {
-                each.index().close();
+                each.close();
             }
         }
         if (!options.readOnly()) {
@@ -213,13 +247,22 @@ final class FieldIndexes implements AutoCloseable {
     }
 
     private DeclaredIndex open(IndexesTable.Entry entry, long sequence) throws IOException {
+        Ledger ledger = engine.ledger();
         FieldIndex index = FieldIndex.open(
                 options.environment().fileSystem(),
                 directory.resolve(Long.toString(sequence)),
                 options,
                 engine.index().pages().forAnotherDatabase(),
-                engine.ledger());
-        return new DeclaredIndex(entry, sequence, index);
+                ledger,
+                options.readOnly() && data.writer() != null);
+        if (entry.unique() && index.reached().isGenesis()) {
+            // The table had no entries before the declaration.
+            index.add(
+                    List.of(),
+                    false,
+                    ledger.pointAt(ledger.bodyOfSequence(sequence).header().height()));
+        }
+        return new DeclaredIndex(entry, sequence, index, entry.unique() ? new ReentrantLock(true) : adding);
     }
 
     /** Deletes the directories of indexes that are not declared any more. */
@@ -242,47 +285,76 @@ final class FieldIndexes implements AutoCloseable {
         }
     }
 
-    /** Raises the level of the rules if this ledger never had an index. */
-    void raiseLevel(Writes writes) throws IOException {
-        if (engine.level() < IndexesTable.LEVEL) {
-            Commit unused = writes.system(List.of(new Operation.RaiseLevel(IndexesTable.LEVEL, LevelTable.WRITER)), "");
+    /** Declares an index. Raises the level of the rules in the same batch, so that a refusal leaves it as it was. */
+    Commit create(Writes writes, Operation.CreateIndex create, String author) throws IOException {
+        int level = IndexesTable.levelOf(create.unique());
+        if (engine.level() < level) {
+            try {
+                Commit both =
+                        writes.system(List.of(new Operation.RaiseLevel(level, LevelTable.WRITER), create), author);
+                return new Commit(
+                        both.sequence() + 1, 1, both.height(), both.blockHash(), both.timestamp(), both.existing());
+            } catch (RefusedException e) {
+                if (e.reason() != Reason.PARTLY_STORED && e.reason() != Reason.LEVEL_CONFLICT) {
+                    throw e;
+                }
+                // Somebody else has raised the level meanwhile.
+            }
         }
+        return writes.system(List.of(create), author);
     }
 
     // ---- Following the ledger
 
-    /** Adds some of the entries that an index lacks. Returns whether it did. */
-    private synchronized boolean add(DeclaredIndex behind) throws IOException {
-        LedgerPoint from = behind.index().reached();
-        LedgerPoint head = engine.ledger().head();
-        if (closed || head == null || from.blocks() >= head.blocks()) {
+    /** Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, or is closed. */
+    boolean add(DeclaredIndex behind, long entries) throws IOException {
+        if (behind.index().reached().entries() >= entries) {
             return false;
         }
-        // Indexes that have come equally far share the reading.
-        List<DeclaredIndex> group = new ArrayList<>();
-        for (DeclaredIndex each : declared.values()) {
-            if (each.index().reached().blocks() == from.blocks()) {
-                group.add(each);
+        Lock lock = behind.adding();
+        lock.lock();
+        try {
+            LedgerPoint from = behind.index().reached();
+            if (closed || behind.isClosed() || from.entries() >= entries) {
+                return false;
             }
+            // Indexes that have come equally far share the reading.
+            List<DeclaredIndex> group = new ArrayList<>(List.of(behind));
+            for (DeclaredIndex each : declared.values()) {
+                if (each.sequence() != behind.sequence()
+                        && each.adding().equals(lock)
+                        && !each.isClosed()
+                        && each.index().reached().blocks() == from.blocks()) {
+                    group.add(each);
+                }
+            }
+            add(group, from, entries);
+            return true;
+        } finally {
+            lock.unlock();
         }
+    }
+
+    private void add(List<DeclaredIndex> group, LedgerPoint from, long entries) throws IOException {
         for (DeclaredIndex each : group) {
-            while (each.index().mustFlush() && each.index().maintain()) {
+            while (each.index().fullMemtables() > FULL_MEMTABLES_MAX
+                    && each.index().maintain()) {
                 // Otherwise the memtables would take ever more memory.
             }
         }
-        IndexedPart part = new IndexedPart(group);
-        LedgerPoint end = part.read(engine.ledger().blocksFrom(from, engine.erasedValues()));
         boolean many = !options.readOnly()
-                && head.entries() - from.entries() > MANY_MIN
+                && entries - from.entries() > MANY_MIN
                 && group.stream().allMatch(each -> each.index().isFlushed());
-        while (many && part.entries() < MANY_MAX && end.blocks() < head.blocks() && !closed) {
-            end = part.read(engine.ledger().blocksFrom(end, engine.erasedValues()));
-        }
+        IndexedPart part = new IndexedPart(group);
+        LedgerPoint end = from;
+        do {
+            LedgerCursor blocks = engine.ledger().blocksFrom(end, engine.erasedValues());
+            end = part.read(entries - end.entries() <= BEHIND_MAX ? blocks.fewBlocks() : blocks, entries);
+        } while (many && part.entries() < MANY_MAX && end.entries() < entries && !closed);
         part.add(end, many);
-        if (end.blocks() >= head.blocks()) {
+        if (end.entries() >= engine.published().entries() - BEHIND_MAX) {
             group.forEach(DeclaredIndex::complete);
         }
-        return true;
     }
 
     /**
@@ -290,15 +362,16 @@ final class FieldIndexes implements AutoCloseable {
      * search.
      */
     private boolean reaches(DeclaredIndex index, long entries) throws IOException {
-        if (entries - index.index().reached().entries() > ADDED_BY_SEARCH_MAX && !index.isComplete()) {
-            return false;
+        boolean near = entries - index.index().reached().entries() <= ADDED_BY_SEARCH_MAX;
+        return (near || (index.isComplete() && !options.readOnly())) && addAll(index, entries);
+    }
+
+    /** Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory. */
+    boolean addAll(DeclaredIndex index, long entries) throws IOException {
+        while (index.index().fullMemtables() < Opener.READ_ONLY_MEMTABLES_MAX && add(index, entries)) {
+            // Each step adds a part.
         }
-        while (index.index().reached().entries() < entries) {
-            if (!add(index)) {
-                return false;
-            }
-        }
-        return true;
+        return index.index().reached().entries() >= entries;
     }
 
     /**
@@ -309,12 +382,10 @@ final class FieldIndexes implements AutoCloseable {
     void build(CopyProgress progress) throws IOException {
         long entries = engine.published().entries();
         for (DeclaredIndex each : current().values()) {
-            while (each.index().reached().entries() < entries && add(each)) {
+            while (add(each, entries)) {
                 progress.done(Math.min(entries, each.index().reached().entries()), entries);
             }
-            synchronized (this) {
-                each.index().flushAll();
-            }
+            each.flush();
         }
     }
 
@@ -333,7 +404,12 @@ final class FieldIndexes implements AutoCloseable {
             }
             for (DeclaredIndex each : all.values()) {
                 if (leaf.isOf(each.table())) {
-                    each.erase(leaf.key(), sequence, block.value(number).value());
+                    try {
+                        each.erase(leaf.key(), sequence, block.value(number).value());
+                    } catch (IOException e) {
+                        repair(each, e);
+                        throw e;
+                    }
                 }
             }
         }
@@ -348,7 +424,7 @@ final class FieldIndexes implements AutoCloseable {
     @Nullable
     Choice choose(Query query, long entries) throws IOException {
         Choice best = null;
-        for (DeclaredIndex each : current().values()) {
+        for (DeclaredIndex each : searchable(entries).values()) {
             if (each.table().equals(query.table())) {
                 IndexRange range = IndexRange.of(each.fields(), query.ranges(), query.sortFields());
                 if (range != null
@@ -360,10 +436,25 @@ final class FieldIndexes implements AutoCloseable {
         return best != null && reaches(best.index(), entries) ? best : null;
     }
 
-    /** The declared index with this sequence, or null. */
+    /** The declared index with this sequence, with at least the first entries; null if there is none. */
     @Nullable
-    DeclaredIndex of(long sequence) throws IOException {
-        return current().get(sequence);
+    DeclaredIndex of(long sequence, long entries) throws IOException {
+        DeclaredIndex index = searchable(entries).get(sequence);
+        return index != null && addAll(index, entries) ? index : null;
+    }
+
+    /** As {@link #current}. A reader first takes newer files of the writer instead of holding much in memory. */
+    private Map<Long, DeclaredIndex> searchable(long entries) throws IOException {
+        if (options.readOnly()) {
+            for (DeclaredIndex each : current().values()) {
+                long missing = entries - each.index().reached().entries();
+                if (missing > (each.index().fullMemtables() > 0 ? 0 : MANY_MIN)
+                        && each.index().isOvertaken()) {
+                    replace(each);
+                }
+            }
+        }
+        return current();
     }
 
     /** All declared indexes, sorted by table and name. */
@@ -375,50 +466,6 @@ final class FieldIndexes implements AutoCloseable {
             sorted.put(each.table() + "/" + each.name(), each.info(entries));
         }
         return List.copyOf(sorted.values());
-    }
-
-    // ---- Verifying
-
-    /** Compares all indexes with the ledger, and adds to a report what is wrong with them. */
-    VerifyReport verify(VerifyReport report, VerifyScope scope) throws IOException {
-        Map<Long, DeclaredIndex> all = scope.isWhole() && engine.damage() == null ? current() : Map.of();
-        List<VerifyReport.Failure> failures = new ArrayList<>(report.failures());
-        for (DeclaredIndex each : all.values()) {
-            VerifyReport.Failure failure = null;
-            for (int attempt = 0; attempt < VERIFIED_AGAIN; attempt++) {
-                long erasure = engine.newestErasure();
-                failure = compare(each);
-                if (failure == null || erasure == engine.newestErasure()) {
-                    break;
-                }
-                // A value was erased between reading the ledger and reading the index.
-            }
-            if (failure != null) {
-                failures.add(failure);
-            }
-        }
-        return all.isEmpty()
-                ? report
-                : new VerifyReport(
-                        report.blocks(),
-                        report.entries(),
-                        report.bytes(),
-                        report.micros(),
-                        report.direct(),
-                        List.copyOf(failures),
-                        report.failuresOmitted(),
-                        report.notes());
-    }
-
-    private VerifyReport.@Nullable Failure compare(DeclaredIndex index) throws IOException {
-        byte[] hashKey = new byte[16];
-        options.environment().randomness().fill(hashKey);
-        return new FieldIndexAudit(index.index(), index.name() + " of table " + index.table(), hashKey)
-                .run(
-                        index.table(),
-                        index.fields(),
-                        engine.ledger().blocksFrom(Ledger.GENESIS, engine.erasedValues()),
-                        index.index().reached().entries());
     }
 
     /** Stops the background work and closes the files. */
@@ -439,12 +486,14 @@ final class FieldIndexes implements AutoCloseable {
             Thread.currentThread().interrupt();
         }
         for (DeclaredIndex each : declared.values()) {
-            try (FieldIndex index = each.index()) {
-                if (!engine.hasFailed() && index.entriesInMemory() >= FLUSHED_AT_CLOSE_MIN) {
-                    index.flushAll();
+            try {
+                if (!engine.hasFailed() && each.index().entriesInMemory() >= FLUSHED_AT_CLOSE_MIN) {
+                    each.flush();
                 }
             } catch (IOException e) {
                 LOG.warn("an index was not flushed at close, so the next open reads more: {}", e.toString());
+            } finally {
+                each.close();
             }
         }
     }

@@ -12,13 +12,21 @@ import java.util.stream.Collectors;
  * An index that was declared.
  *
  * @param fields such as {@code customer.id, date:desc}
+ * @param unique whether no two keys may have the same values in the fields
  * @param sequence of the entry in {@code _indexes} that declares it
  * @param indexed how many entries of the ledger it contains, or has passed over
  * @param entries how many entries the ledger has
  * @param bytes its size on disk
  */
 public record IndexInfo(
-        TableName table, String name, String fields, long sequence, long indexed, long entries, long bytes) {
+        TableName table,
+        String name,
+        String fields,
+        boolean unique,
+        long sequence,
+        long indexed,
+        long entries,
+        long bytes) {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9_-]{1,64}");
     private static final int FIELDS_MAX = 8;
 

@@ -23,7 +23,6 @@ final class IndexSearch {
     private final IndexRange range;
     private final SearchBudget budget;
     private final Matcher matcher;
-    private final IndexKeys keys;
 
     IndexSearch(View view, Query query, FieldIndexes.Choice choice, SearchBudget budget) {
         this.view = view;
@@ -32,7 +31,6 @@ final class IndexSearch {
         this.range = choice.range();
         this.budget = budget;
         this.matcher = new Matcher(query.ranges(), query.sortFields());
-        this.keys = new IndexKeys(index.fields());
     }
 
     Hits run() throws IOException {
@@ -89,7 +87,8 @@ final class IndexSearch {
     /** Whether the current place is the first one in the range at which the index has the entry. */
     private boolean isFirst(IndexWalk walk) {
         Revision found = walk.revision();
-        for (IndexKeys.Pair pair : keys.of(found.key(), found.sequence(), SearchBudget.value(found))) {
+        for (IndexKeys.Pair pair :
+                new IndexKeys(index.fields(), false).of(found.key(), found.sequence(), SearchBudget.value(found))) {
             if (Arrays.compareUnsigned(pair.key(), range.from()) >= 0) {
                 return Arrays.equals(pair.key(), walk.indexKey());
             }

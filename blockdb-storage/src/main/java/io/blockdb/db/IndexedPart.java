@@ -41,12 +41,13 @@ final class IndexedPart {
         this.indexes = indexes;
     }
 
-    /** Reads blocks until the part has grown enough, and closes the cursor. Returns the end of the part. */
-    LedgerPoint read(LedgerCursor cursor) throws IOException {
+    /** Reads blocks until the part has grown enough or has reached a sequence, and closes the cursor. Returns the end of the part. */
+    LedgerPoint read(LedgerCursor cursor, long end) throws IOException {
         List<LedgerBlock> blocks = new ArrayList<>();
         long entries = 0;
         try (cursor) {
-            for (long bytes = 0; entries < ENTRIES_MAX && bytes < BYTES_MAX; ) {
+            for (long bytes = 0;
+                    entries < ENTRIES_MAX && bytes < BYTES_MAX && cursor.point().entries() < end; ) {
                 LedgerBlock block = cursor.next();
                 if (block == null) {
                     break;
@@ -129,7 +130,7 @@ final class IndexedPart {
 
         Half(List<DeclaredIndex> indexes) {
             for (DeclaredIndex each : indexes) {
-                Target target = new Target(new IndexKeys(each.fields()), new ArrayList<>());
+                Target target = new Target(each.keys(), new ArrayList<>());
                 targets.add(target);
                 byTable.computeIfAbsent(each.table(), unused -> new ArrayList<>())
                         .add(target);

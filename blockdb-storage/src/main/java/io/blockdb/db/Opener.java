@@ -11,7 +11,6 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.IndexValue;
-import io.blockdb.db.index.OpenLedger;
 import io.blockdb.db.index.StoredIndex;
 import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.LevelTable;
@@ -103,7 +102,7 @@ final class Opener {
     record Opened(Engine engine, @Nullable IndexMaintenance maintenance, List<String> notes) {}
 
     /** Opens the index of a directory for reading. See {@code Verifier.IndexOpener}. */
-    static OpenLedger openIndex(DataDirectory directory, Options options) throws IOException {
+    static EngineLedger openIndex(DataDirectory directory, Options options) throws IOException {
         return new EngineLedger(
                 new Opener(directory, options.withReadOnly(true)).open().engine());
     }

@@ -101,8 +101,9 @@ public sealed interface Operation {
      *
      * @param name 1 to 64 letters, digits, - and _, in ASCII
      * @param fields such as {@code customer.id, date:desc}, at most 4,096 bytes of UTF-8
+     * @param unique whether a write is refused if another key has the same values in these fields
      */
-    record CreateIndex(TableName table, String name, String fields) implements Operation {
+    record CreateIndex(TableName table, String name, String fields, boolean unique) implements Operation {
         /** @throws IllegalArgumentException if the name or the fields are not valid */
         public CreateIndex {
             IndexInfo.checkName(name);

@@ -46,12 +46,14 @@ public class RefusedException extends RuntimeException {
         LEVEL_CONFLICT,
         /** The transaction has already been committed or aborted, which is final. */
         TRANSACTION_ENDED,
-        /** The index exists with other fields. */
+        /** The index exists with another declaration, or it is unique and its table has entries. */
         INDEX_CONFLICT,
         /** The index does not exist. */
         NO_SUCH_INDEX,
         /** The operation is not allowed for clients, or exceeds a limit of the ledger. */
-        INVALID
+        INVALID,
+        /** Another key has the same values in the fields of a unique index. */
+        DUPLICATE_VALUE
     }
 
     private final Reason reason;

@@ -33,21 +33,31 @@ final class Search {
     Hits run() throws IOException {
         SearchPosition.check(query.after(), !query.sortFields().isEmpty());
         FieldIndexes indexes = view.fieldIndexes();
-        if (indexes != null && !SearchPosition.isOfKeys(query.after())) {
-            try {
-                FieldIndexes.Choice choice = choose(indexes);
-                if (choice != null) {
-                    return new IndexSearch(view, query, choice, new SearchBudget(query, true, goingOn)).run();
-                }
-            } catch (IOException | IllegalStateException e) {
-                // The index is damaged, cannot be updated, or was deleted just now. The table has the answer too.
-                if (SearchPosition.index(query.after()) >= 0) {
-                    throw e;
-                }
-                indexes.repair(e);
-            }
+        Hits found = indexes == null || SearchPosition.isOfKeys(query.after()) ? null : fromIndex(indexes, true);
+        if (found != null) {
+            return found;
         }
         return query.isCounting() ? count() : query.sortFields().isEmpty() ? inKeyOrder() : sorted();
+    }
+
+    /** The answer of an index, or null if the table must be read. */
+    private @Nullable Hits fromIndex(FieldIndexes indexes, boolean mayRepeat) throws IOException {
+        FieldIndexes.Choice choice = null;
+        try {
+            choice = choose(indexes);
+            return choice == null
+                    ? null
+                    : new IndexSearch(view, query, choice, new SearchBudget(query, true, goingOn)).run();
+        } catch (IOException | IllegalStateException e) {
+            // The index is damaged, cannot be updated, or was deleted just now. The table has the answer too.
+            if (mayRepeat && choice != null && (choice.index().isClosed() || indexes.repair(choice.index(), e))) {
+                return fromIndex(indexes, false);
+            }
+            if (SearchPosition.index(query.after()) >= 0) {
+                throw e;
+            }
+            return null;
+        }
     }
 
     private FieldIndexes.@Nullable Choice choose(FieldIndexes indexes) throws IOException {
@@ -55,8 +65,10 @@ final class Search {
         if (begun < 0) {
             return indexes.choose(query, view.entries());
         }
-        DeclaredIndex index = indexes.of(begun);
-        IndexRange range = index == null ? null : IndexRange.of(index.fields(), query.ranges(), query.sortFields());
+        DeclaredIndex index = indexes.of(begun, view.entries());
+        IndexRange range = index == null || !index.table().equals(query.table())
+                ? null
+                : IndexRange.of(index.fields(), query.ranges(), query.sortFields());
         if (index == null || range == null) {
             throw new IllegalArgumentException(
                     "the search cannot continue, because the index that it used was deleted: start again");

@@ -141,8 +141,15 @@ public final class Transactions {
         if (!recordsOutcomes) {
             byte[] level = snapshots.get().get(SystemTables.FORMAT, LevelTable.KEY);
             if (level == null || LevelTable.parse(level) < TransactionsTable.LEVEL) {
-                Commit unused = writes.system(
-                        List.of(new Operation.RaiseLevel(TransactionsTable.LEVEL, LevelTable.WRITER)), "");
+                try {
+                    Commit unused = writes.system(
+                            List.of(new Operation.RaiseLevel(TransactionsTable.LEVEL, LevelTable.WRITER)), "");
+                } catch (RefusedException e) {
+                    if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
+                        throw e;
+                    }
+                    // An index has raised the level further meanwhile.
+                }
             }
             recordsOutcomes = true;
         }

@@ -3,7 +3,6 @@ package io.blockdb.db;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Seed;
@@ -126,6 +125,70 @@ class FieldIndexFilesTest {
         assertEquals(List.of(), filesWith(files, Workload.ROOT, secret));
     }
 
+    @Test
+    void aSearchContinuesWhereTheIndexIsBehind() throws IOException {
+        MemoryFileSystem files = new MemoryFileSystem();
+        Query query = Query.of(PEOPLE).where("name = 'name-3'");
+        byte[] position;
+        long sequence;
+        try (BlockDb db = open(files)) {
+            write(db);
+            index(db);
+            position = db.snapshot().search(query).hits().get(0).position();
+            sequence = db.indexes().get(0).sequence();
+        }
+        files.delete(someFile(files, sequence));
+        try (BlockDb db = BlockDb.open(Workload.ROOT, options(files).withReadOnly(true))) {
+            assertEquals(
+                    ENTRIES / 10 - 1,
+                    db.snapshot().search(query.after(position)).count());
+        }
+    }
+
+    @Test
+    void aReaderGoesOnWhenTheWriterReplacesTheFiles() throws IOException {
+        MemoryFileSystem files = new MemoryFileSystem();
+        try (BlockDb db = open(files)) {
+            write(db);
+            index(db);
+            try (BlockDb searching = BlockDb.open(Workload.ROOT, options(files).withReadOnly(true));
+                    BlockDb verifying =
+                            BlockDb.open(Workload.ROOT, options(files).withReadOnly(true))) {
+                assertEquals(searching.indexes(), verifying.indexes());
+                Hits.Hit hit = find(db, "name-4").hits().get(0);
+                db.awaitErased(db.erase(PEOPLE, hit.key(), hit.sequence(), "", ""));
+                write(db);
+                index(db);
+                assertEquals("by_name", find(searching, "name-3").index());
+                assertEquals(ENTRIES / 10, find(searching, "name-3").count());
+                VerifyReport report = verifying.verify((done, total, blocks) -> {});
+                assertTrue(report.valid(), report::toString);
+            }
+        }
+    }
+
+    @Test
+    void aCrashThatUndoesAnErasureLeavesTheValueInTheIndex() throws IOException {
+        for (int step = 1; step <= CRASHES; step++) {
+            MemoryFileSystem files = new MemoryFileSystem();
+            byte[] key = "x".getBytes(UTF_8);
+            BlockDb db = BlockDb.open(Workload.ROOT, options(files).withWalSyncIntervalMillis(60_000));
+            db.createTable(PEOPLE, TablePolicy.VERSIONED, true);
+            Commit put = db.put(PEOPLE, key, "{\"name\":\"x\"}".getBytes(UTF_8));
+            index(db);
+            files.crashAt(files.mutations() + step);
+            try (db) {
+                db.awaitErased(db.erase(PEOPLE, key, put.sequence(), "", ""));
+            } catch (IOException | RuntimeException e) {
+                // The process is dead.
+            }
+            try (BlockDb again = open(files.crashClone(MemoryFileSystem.UnsyncedPolicy.DROP_ALL, random))) {
+                assertEquals(
+                        again.engine().hasErasures() ? 0 : 1, find(again, "x").count(), "step " + step);
+            }
+        }
+    }
+
     private static Path someFile(MemoryFileSystem files, long sequence) throws IOException {
         Path directory =
                 Workload.ROOT.resolve("index").resolve(Long.toString(sequence)).resolve("index");
@@ -163,7 +226,7 @@ class FieldIndexFilesTest {
         }
     }
 
-    /** Without a repair, a search that meets the damage reads the table. */
+    /** Without a repair, a search that meets the damage builds the index again. */
     @Test
     void aSearchSurvivesADamagedIndex() throws IOException {
         MemoryFileSystem files = new MemoryFileSystem();
@@ -180,9 +243,8 @@ class FieldIndexFilesTest {
         try (BlockDb db = open(files)) {
             Hits first = find(db, "name-3");
             assertEquals(ENTRIES / 10, first.count());
-            assertNull(first.index());
-            db.buildIndexes((done, total) -> {});
-            assertEquals("by_name", find(db, "name-3").index());
+            assertEquals("by_name", first.index());
+            assertTrue(db.verify((done, total, blocks) -> {}).valid());
         }
     }
 }

@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -118,6 +119,25 @@ class ForgedRulesTest {
         assertTrue(failure.reason().contains(reason), report::toString);
         assertEquals("ledger/0000000001.seg", failure.file());
         assertEquals(5, failure.height());
+    }
+
+    @Test
+    void whatAUniqueIndexForbids() throws IOException {
+        byte[] value = bytes("{\"a\":1}");
+        try (BlockDb db = BlockDb.open(ROOT, options(disk))) {
+            db.createUniqueIndex(VERSIONS, "i", "a", "");
+            db.put(VERSIONS, bytes("k"), value);
+        }
+        byte[] late = bytes("{\"fields\":\"a\",\"unique\":true,\"state\":\"active\"}");
+        Map<String, BlockEntry> forged = Map.of(
+                "two keys have the same value in unique index 'i'",
+                put(VERSIONS, "l", value),
+                "table 'vault', which has entries",
+                put(SystemTables.INDEXES, "vault/i", late));
+        for (Map.Entry<String, BlockEntry> each : forged.entrySet()) {
+            VerifyReport report = BlockDb.verify(ROOT, options(with(each.getValue())), (done, total, blocks) -> {});
+            assertTrue(report.failures().toString().contains(each.getKey()), report::toString);
+        }
     }
 
     @Test

@@ -54,6 +54,8 @@ class IndexDeclarationsTest {
     @Test
     void onlyTheFirstIndexRaisesTheLevel() throws IOException {
         refused(Reason.NO_SUCH_INDEX, INVOICES, "by_total", "");
+        refused(Reason.NO_SUCH_TABLE, TableName.of("nowhere"), "by_total", "total");
+        assertThrows(RefusedException.class, () -> db.createUniqueIndex(INVOICES, "by_total", "total", ""));
         assertEquals(1, level());
         db.createIndex(INVOICES, "by_total", "total", "");
         assertEquals(3, level());

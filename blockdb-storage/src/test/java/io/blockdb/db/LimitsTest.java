@@ -151,7 +151,13 @@ class LimitsTest {
                 new LastBlock(engine.engine.ledger()),
                 EntryLeaf.NUMBER_MAX - 1);
         Decider decider = new BatchDecider(
-                standing, engine.engine.catalog(), 1, EngineFixture.ID, EngineFixture.BEGIN, EngineFixture.BEGIN);
+                standing,
+                engine.engine.catalog(),
+                new UniqueLookup(engine.engine),
+                1,
+                EngineFixture.ID,
+                EngineFixture.BEGIN,
+                EngineFixture.BEGIN);
         Decision three = decider.decide(new Ask()
                 .put("default", "a", "1")
                 .put("default", "b", "1")

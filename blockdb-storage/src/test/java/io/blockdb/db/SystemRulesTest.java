@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.rules.LevelTable;
 import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -234,7 +235,10 @@ class SystemRulesTest {
     @Test
     void theLevelIsOnlyRaised() throws IOException {
         engine.refuses(Reason.LEVEL_CONFLICT, List.of(0), new Ask().operation(new Operation.RaiseLevel(0, "w")));
-        engine.refuses(Reason.LEVEL_CONFLICT, List.of(0), new Ask().operation(new Operation.RaiseLevel(4, "w")));
+        engine.refuses(
+                Reason.LEVEL_CONFLICT,
+                List.of(0),
+                new Ask().operation(new Operation.RaiseLevel(LevelTable.LEVEL + 1, "w")));
         Commit same = EngineFixture.committed(engine.apply(new Ask().operation(new Operation.RaiseLevel(1, "w")))
                 .outcomes()
                 .get(0));

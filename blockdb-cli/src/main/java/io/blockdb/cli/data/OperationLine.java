@@ -36,6 +36,12 @@ public record OperationLine(long line, boolean delete, TableName table, byte[] k
         return switch (e.reason()) {
             case DUPLICATE_KEY -> PutCommand.alreadyExists(Text.shown(key));
             case KEY_ABSENT -> "Key '" + Text.shown(key) + "' not found";
+            // The message describes only the first of the refused operations.
+            case DUPLICATE_VALUE ->
+                e.operations().size() == 1
+                        ? Failure.text(e)
+                        : "Key '" + Text.shown(key) + "' has the same value as another key in a unique index of table '"
+                                + table + "'";
             default -> Failure.text(e);
         };
     }

@@ -78,7 +78,8 @@ public interface Database {
      *
      * @param progress receives how much of it is built, if this returns only when it is whole
      */
-    Commit createIndex(TableName table, String name, String fields, CopyProgress progress) throws IOException;
+    Commit createIndex(TableName table, String name, String fields, boolean unique, CopyProgress progress)
+            throws IOException;
 
     /** Deletes an index. */
     Commit deleteIndex(TableName table, String name) throws IOException;

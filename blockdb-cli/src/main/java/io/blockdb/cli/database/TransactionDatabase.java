@@ -111,7 +111,8 @@ public final class TransactionDatabase implements Database {
     }
 
     @Override
-    public Commit createIndex(TableName table, String name, String fields, CopyProgress progress) throws IOException {
+    public Commit createIndex(TableName table, String name, String fields, boolean unique, CopyProgress progress)
+            throws IOException {
         throw refused();
     }
 

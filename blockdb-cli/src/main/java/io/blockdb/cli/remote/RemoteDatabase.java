@@ -204,11 +204,13 @@ public final class RemoteDatabase implements Database {
 
     /** The server builds the index in the background. */
     @Override
-    public Commit createIndex(TableName table, String name, String fields, CopyProgress progress) throws IOException {
+    public Commit createIndex(TableName table, String name, String fields, boolean unique, CopyProgress progress)
+            throws IOException {
         byte[] body = JsonTree.write(json -> {
             json.writeStringField("table", table.toString());
             json.writeStringField("name", name);
             json.writeStringField("fields", fields);
+            json.writeBooleanField("unique", unique);
         });
         return commit(fields(Call.post("/api/v1/indexes", body).repeatable()), 1);
     }
@@ -226,6 +228,7 @@ public final class RemoteDatabase implements Database {
                     TableName.of(each.text("table")),
                     each.text("name"),
                     each.text("fields"),
+                    each.truth("unique"),
                     each.number("sequence_number"),
                     each.number("indexed"),
                     each.number("entries"),

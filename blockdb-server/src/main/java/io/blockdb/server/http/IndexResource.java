@@ -44,6 +44,7 @@ final class IndexResource {
                 json.writeStartObject();
                 index(json, index.table(), index.name());
                 json.writeStringField("fields", index.fields());
+                json.writeBooleanField("unique", index.unique());
                 json.writeNumberField("sequence_number", index.sequence());
                 json.writeNumberField("indexed", index.indexed());
                 json.writeNumberField("entries", index.entries());
@@ -61,13 +62,18 @@ final class IndexResource {
 
     private void create(Context ctx) throws IOException {
         Ledgers.check(ctx, node);
-        JsonBody body = JsonBody.of(ctx, "table", "name", "fields");
+        JsonBody body = JsonBody.of(ctx, "table", "name", "fields", "unique");
         TableName table = TableResource.clientTable(body.needed("table"));
         String name = body.needed("name");
         String fields = body.needed("fields");
         Commit commit;
         try {
-            commit = node.createIndex(table, name, fields, Asked.caller(ctx).id());
+            commit = node.createIndex(
+                    table,
+                    name,
+                    fields,
+                    body.truth("unique", false),
+                    Asked.caller(ctx).id());
         } catch (IllegalArgumentException e) {
             throw Problem.invalid(Shown.text(String.valueOf(e.getMessage())));
         }

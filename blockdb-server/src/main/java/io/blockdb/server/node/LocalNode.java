@@ -92,9 +92,12 @@ abstract class LocalNode implements Node {
     }
 
     @Override
-    public Commit createIndex(TableName table, String name, String fields, String author) throws IOException {
+    public Commit createIndex(TableName table, String name, String fields, boolean unique, String author)
+            throws IOException {
         disk.check();
-        return waiting(db -> db.createIndex(table, name, fields, author));
+        return waiting(db -> unique
+                ? db.createUniqueIndex(table, name, fields, author)
+                : db.createIndex(table, name, fields, author));
     }
 
     @Override

@@ -67,8 +67,8 @@ public interface Node extends AutoCloseable {
     /** As {@link BlockDb#alterTable}, in the name of an author. */
     Commit alterTable(TableName table, boolean erasable, String author) throws IOException;
 
-    /** As {@link BlockDb#createIndex}. */
-    Commit createIndex(TableName table, String name, String fields, String author) throws IOException;
+    /** As {@link BlockDb#createIndex} or {@link BlockDb#createUniqueIndex}. */
+    Commit createIndex(TableName table, String name, String fields, boolean unique, String author) throws IOException;
 
     /** As {@link BlockDb#deleteIndex}. */
     Commit deleteIndex(TableName table, String name, String author) throws IOException;

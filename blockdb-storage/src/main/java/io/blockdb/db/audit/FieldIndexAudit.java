@@ -5,8 +5,9 @@ import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.find.IndexKeys;
-import io.blockdb.db.find.SortField;
 import io.blockdb.db.index.FieldIndex;
+import io.blockdb.ledger.ErasedValues;
+import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.StoredValue;
@@ -14,7 +15,6 @@ import io.blockdb.proof.EntryLeaf;
 import io.blockdb.sstable.SstableSink;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,37 +42,36 @@ public final class FieldIndexAudit {
     }
 
     /**
-     * Compares the entries below a sequence.
+     * Compares the entries below a sequence. Reads the index first, before a writer replaces its files.
      *
-     * @param blocks all blocks from the first one on, without erased values; closed at the end
      * @return what is wrong, or null
      */
-    public @Nullable Failure run(TableName table, List<SortField> fields, LedgerCursor blocks, long end)
+    public @Nullable Failure run(TableName table, IndexKeys keys, Ledger ledger, ErasedValues erased, long end)
             throws IOException {
-        try (blocks) {
-            readLedger(table, new IndexKeys(fields), blocks, end);
-        }
-        long expected = entries;
-        long expectedHigh = high;
-        long expectedLow = low;
-        entries = 0;
-        high = 0;
-        low = 0;
         try {
-            readIndex(end);
+            readIndex(erased, end);
         } catch (CorruptionException e) {
             return new Failure(index.path() + "/" + e.file(), e.offset(), -1, e.reason());
         } catch (UnsupportedFormatException | NoSuchFileException e) {
             return new Failure(index.path() + "/", 0, -1, "a file is missing or of another version: " + e.getMessage());
         }
-        return entries == expected && high == expectedHigh && low == expectedLow
+        long found = entries;
+        long foundHigh = high;
+        long foundLow = low;
+        entries = 0;
+        high = 0;
+        low = 0;
+        try (LedgerCursor blocks = ledger.blocksFrom(Ledger.GENESIS, erased)) {
+            readLedger(table, keys, blocks, end);
+        }
+        return entries == found && high == foundHigh && low == foundLow
                 ? null
                 : new Failure(
                         index.path() + "/",
                         0,
                         -1,
-                        "index " + name + " differs from the ledger: expected " + expected + " entries, found "
-                                + entries + (entries == expected ? " others" : ""));
+                        "index " + name + " differs from the ledger: expected " + entries + " entries, found " + found
+                                + (entries == found ? " others" : ""));
     }
 
     private void readLedger(TableName table, IndexKeys keys, LedgerCursor blocks, long end) throws IOException {
@@ -96,7 +95,7 @@ public final class FieldIndexAudit {
         }
     }
 
-    private void readIndex(long end) throws IOException {
+    private void readIndex(ErasedValues erased, long end) throws IOException {
         index.readAll(new SstableSink() {
             @Override
             public void opened(boolean direct) {
@@ -104,8 +103,9 @@ public final class FieldIndexAudit {
             }
 
             @Override
-            public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int offset, int length) {
-                if (sequence < end && !index.isErased(sequence)) {
+            public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int offset, int length)
+                    throws IOException {
+                if (sequence < end && !erased.isErased(sequence)) {
                     add(key, sequence, page, offset, length);
                 }
             }

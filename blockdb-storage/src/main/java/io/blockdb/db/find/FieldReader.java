@@ -3,6 +3,7 @@ package io.blockdb.db.find;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import io.blockdb.base.TimeText;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -18,9 +19,25 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 final class FieldReader {
-    /** Reads UTF-8 without looking for another encoding, which would take a fifth of the time. */
-    private static final JsonFactory JSON =
-            JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
+    private static final int DEPTH_MAX = 1000;
+    private static final int NUMBER_LENGTH_MAX = 1000;
+    private static final int NAME_LENGTH_MAX = 50_000;
+    private static final int EXPONENT_LENGTH_MAX = 9;
+
+    /**
+     * Reads UTF-8 without looking for another encoding, which would take a fifth of the time. Unique indexes decide by
+     * what it reads. So the limits are not the defaults, which a program can change, and collisions in the table of
+     * names, whose seed is random, are no error.
+     */
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .disable(JsonFactory.Feature.CHARSET_DETECTION)
+            .disable(JsonFactory.Feature.FAIL_ON_SYMBOL_HASH_OVERFLOW)
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNestingDepth(DEPTH_MAX)
+                    .maxNumberLength(NUMBER_LENGTH_MAX)
+                    .maxNameLength(NAME_LENGTH_MAX)
+                    .build())
+            .build();
 
     private final Node root = new Node();
     private final Sink sink;
@@ -128,13 +145,27 @@ final class FieldReader {
         JsonParser.NumberType type = json.getNumberType();
         return type == JsonParser.NumberType.INT || type == JsonParser.NumberType.LONG
                 ? Ordered.number(json.getLongValue())
-                : Ordered.number(new BigDecimal(json.getText()));
+                : decimal(json.getText());
+    }
+
+    /** Refuses what takes long to parse, and what versions of Java parse differently. */
+    private static byte[] decimal(String text) {
+        int exponent = Math.max(text.indexOf('e'), text.indexOf('E'));
+        boolean plain = text.length() <= NUMBER_LENGTH_MAX
+                && (exponent < 0 || text.length() - exponent - 1 <= EXPONENT_LENGTH_MAX);
+        for (int i = 0; plain && i < text.length(); i++) {
+            plain = text.charAt(i) < 0x80;
+        }
+        if (!plain) {
+            throw new NumberFormatException("too long, or not ASCII");
+        }
+        return Ordered.number(new BigDecimal(text));
     }
 
     private static byte[] text(String text, Field.As as) {
         return switch (as) {
             case VALUE -> Ordered.text(text);
-            case NUMBER -> Ordered.number(new BigDecimal(text.strip()));
+            case NUMBER -> decimal(text.strip());
             case TIME -> Ordered.time(TimeText.parse(text));
         };
     }

@@ -43,6 +43,9 @@ public final class IndexKeys {
     private final SortField[] fields;
     private final FieldReader reader;
 
+    /** Null unless the index is unique. */
+    private final @Nullable Claims claims;
+
     /** For each field, its only value, or null. */
     private final byte[] @Nullable [] only;
 
@@ -54,7 +57,9 @@ public final class IndexKeys {
     /** A key and a value of the index. */
     public record Pair(byte[] key, byte[] value) {}
 
-    public IndexKeys(List<SortField> fields) {
+    /** @param unique whether the keys include the {@link Claims} */
+    public IndexKeys(List<SortField> fields, boolean unique) {
+        this.claims = unique ? new Claims(fields) : null;
         this.fields = fields.toArray(new SortField[0]);
         this.only = new byte[fields.size()][];
         this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take);
@@ -82,6 +87,17 @@ public final class IndexKeys {
 
     /** What the index has for an entry, without duplicates and in order. */
     public List<Pair> of(byte[] key, long sequence, byte[] json) {
+        List<Pair> pairs = searched(key, sequence, json);
+        List<byte[]> claimed = claims == null ? null : claims.of(json);
+        if (claimed == null) {
+            return pairs;
+        }
+        List<Pair> all = new ArrayList<>(pairs);
+        claimed.forEach(claim -> all.add(new Pair(claim, key)));
+        return all;
+    }
+
+    private List<Pair> searched(byte[] key, long sequence, byte[] json) {
         Arrays.fill(only, null);
         several.clear();
         odd = false;
@@ -124,7 +140,7 @@ public final class IndexKeys {
         return pairs;
     }
 
-    private static byte[] joined(byte[] a, byte[] b) {
+    static byte[] joined(byte[] a, byte[] b) {
         byte[] both = Arrays.copyOf(a, a.length + b.length);
         System.arraycopy(b, 0, both, a.length, b.length);
         return both;

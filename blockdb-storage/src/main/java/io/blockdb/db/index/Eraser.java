@@ -15,9 +15,10 @@ import org.slf4j.LoggerFactory;
  * Carries out erasures: overwrites values and salts in the ledger after the entries of {@code _erasures} are on disk.
  *
  * <ol>
- * <li>Remove what indexes of fields have of the values. Afterwards nobody could tell where that is.
  * <li>Sync the ledger and record its end beside it. Otherwise recovery could mistake a half overwritten value for a
  *   torn write.
+ * <li>Remove what indexes of fields have of the values. Afterwards nobody could tell where that is. Before the sync,
+ *   a crash could undo the erasure and leave an index without a value that still counts.
  * <li>Overwrite the values and sync.
  * <li>The caller records this in the manifest. Until then, the next open repeats all steps.
  * </ol>
@@ -46,8 +47,8 @@ final class Eraser {
         if (due.isEmpty()) {
             return -1;
         }
-        queue.eraseDerived(due.values());
         ledger.recordHead();
+        queue.eraseDerived(due.values());
         Map<Long, CorruptionException> notFound = ledger.eraseValues(new TreeSet<>(due.values()));
         List<Long> done = new ArrayList<>();
         due.forEach((erasure, erased) -> {

@@ -74,6 +74,9 @@ public final class FieldIndex implements AutoCloseable {
     private final CompactionPicker picker;
     private final CompactionRun run;
 
+    /** The number of the manifest that was on disk at the open. */
+    private final long storedAtOpen;
+
     /** Sequences whose values were erased, and that may still be in a memtable. */
     private final Set<Long> erased = ConcurrentHashMap.newKeySet();
 
@@ -86,6 +89,9 @@ public final class FieldIndex implements AutoCloseable {
     @GuardedBy("files")
     private long nextFileNumber;
 
+    @GuardedBy("files")
+    private boolean closed;
+
     /** Files that are not used any more and could not be deleted. */
     private final Set<Long> undeleted = ConcurrentHashMap.newKeySet();
 
@@ -96,7 +102,13 @@ public final class FieldIndex implements AutoCloseable {
     private volatile boolean stopping;
 
     private FieldIndex(
-            FileSystem fileSystem, Path root, Options options, PageCache pages, Ledger ledger, Version version)
+            FileSystem fileSystem,
+            Path root,
+            Options options,
+            PageCache pages,
+            Ledger ledger,
+            Version version,
+            long storedAtOpen)
             throws IOException {
         this.fileSystem = fileSystem;
         this.root = root;
@@ -116,22 +128,28 @@ public final class FieldIndex implements AutoCloseable {
         this.run = new CompactionRun(
                 fileSystem, root, compaction, SstableOptions.DEFAULT, this::newFileNumber, () -> stopping);
         LedgerPoint recorded = version.reached();
-        this.reached = recorded == null ? Ledger.GENESIS : ledger.pointAt(recorded.blocks());
+        this.reached = recorded == null
+                ? Ledger.GENESIS
+                : FieldIndexFiles.isAhead(recorded, ledger) ? recorded : ledger.pointAt(recorded.blocks());
+        this.storedAtOpen = storedAtOpen;
     }
 
     /**
      * Opens the index in a directory. If its files are missing, damaged or of another history, it begins again.
      *
      * @param root the directory; need not exist
+     * @param besideWriter whether another process writes. Its index may have more blocks than this ledger shows
      */
-    public static FieldIndex open(FileSystem fileSystem, Path root, Options options, PageCache pages, Ledger ledger)
+    public static FieldIndex open(
+            FileSystem fileSystem, Path root, Options options, PageCache pages, Ledger ledger, boolean besideWriter)
             throws IOException {
         FieldIndexFiles disk = new FieldIndexFiles(fileSystem, root);
-        Version found = disk.usable(ledger);
+        Version stored = disk.stored();
+        Version found = disk.usable(stored, ledger, besideWriter);
         if (!options.readOnly()) {
             found = disk.begin(found);
         }
-        return new FieldIndex(fileSystem, root, options, pages, ledger, found);
+        return new FieldIndex(fileSystem, root, options, pages, ledger, found, stored.number());
     }
 
     /** Deletes the files of an index that nobody has open. */
@@ -217,6 +235,11 @@ public final class FieldIndex implements AutoCloseable {
         });
     }
 
+    /** The newest entry of a key with a sequence of at most {@code maxSequence}, or null. */
+    public @Nullable IndexHit get(byte[] key, long maxSequence) throws IOException {
+        return index.get(ENTRIES, key, maxSequence);
+    }
+
     /** A cursor over all entries. The caller closes it. */
     public EntryCursor cursor() throws IOException {
         return index.cursor(ENTRIES);
@@ -287,11 +310,6 @@ public final class FieldIndex implements AutoCloseable {
         return "index/" + root.getFileName();
     }
 
-    /** Whether the value of an entry was erased. Its entries may still be in memory. */
-    public boolean isErased(long sequence) {
-        return erased.contains(sequence);
-    }
-
     /** Bytes on disk. */
     public long bytes() {
         return index.state().tables().version().totalBytes();
@@ -304,9 +322,14 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    /** Whether full memtables wait to be flushed. */
-    public boolean mustFlush() {
-        return !index.state().frozen().isEmpty();
+    /** How many full memtables wait to be flushed. */
+    public int fullMemtables() {
+        return index.state().frozen().size();
+    }
+
+    /** Whether another process has changed the files since they were opened. */
+    public boolean isOvertaken() throws IOException {
+        return readOnly && disk.stored().number() != storedAtOpen;
     }
 
     /** Flushes a full memtable, or compacts some files. Returns whether there was something to do. */
@@ -460,6 +483,9 @@ public final class FieldIndex implements AutoCloseable {
      */
     public void erase(long sequence, List<byte[]> keys) throws IOException {
         synchronized (files) {
+            if (closed) {
+                throw new IOException(path() + " was deleted or replaced meanwhile");
+            }
             erased.add(sequence);
             Set<SstableInfo> having = new HashSet<>();
             for (byte[] key : keys) {
@@ -553,6 +579,7 @@ public final class FieldIndex implements AutoCloseable {
     public void close() {
         stop();
         synchronized (files) {
+            closed = true;
             index.close();
         }
     }

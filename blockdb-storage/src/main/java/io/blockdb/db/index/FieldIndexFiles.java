@@ -42,17 +42,24 @@ final class FieldIndexFiles {
         this.salted = fileSystem.exists(root.resolve(SALTED));
     }
 
-    /** The index as its manifest describes it; empty if its files are missing, damaged or of another history. */
-    Version usable(Ledger ledger) throws IOException {
-        Version version;
+    /** The index as its manifest describes it; empty if that is missing or damaged. */
+    Version stored() throws IOException {
         try {
-            version = fileSystem.exists(directory) ? Manifest.read(fileSystem, directory) : null;
+            Version version = fileSystem.exists(directory) ? Manifest.read(fileSystem, directory) : null;
+            return version == null ? Version.empty() : version;
         } catch (CorruptionException | UnsupportedFormatException e) {
             return Version.empty();
         }
-        if (version == null) {
-            return Version.empty();
-        }
+    }
+
+    /** Whether a point lies behind the last block of a ledger. */
+    static boolean isAhead(LedgerPoint point, Ledger ledger) {
+        LedgerPoint head = ledger.head();
+        return head == null || point.blocks() > head.blocks();
+    }
+
+    /** A stored version, or the empty one if its files are missing or of another history. */
+    Version usable(Version version, Ledger ledger, boolean mayBeAhead) throws IOException {
         for (SstableInfo file : version.files()) {
             Path path = SstableFormat.path(root, file.fileNumber());
             if (!fileSystem.exists(path) || fileSystem.size(path) != file.fileSize()) {
@@ -60,11 +67,10 @@ final class FieldIndexFiles {
             }
         }
         LedgerPoint then = version.reached();
-        LedgerPoint head = ledger.head();
         boolean same = then == null
-                || (head != null
-                        && then.blocks() <= head.blocks()
-                        && then.lastHash().equals(ledger.pointAt(then.blocks()).lastHash()));
+                || (isAhead(then, ledger)
+                        ? mayBeAhead
+                        : then.lastHash().equals(ledger.pointAt(then.blocks()).lastHash()));
         return same ? version : Version.empty();
     }
 

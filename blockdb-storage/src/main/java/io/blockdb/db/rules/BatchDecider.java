@@ -4,6 +4,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Decider;
+import io.blockdb.db.Decider.Finding;
 import io.blockdb.db.Decision;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.Operation;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <li>If all operations match existing entries, the batch is a repetition of an earlier batch, or a single operation;
  *   anything else is refused. If only some match, the batch is refused. A refused batch changes nothing.
  * <li>If the batch adds entries and has a request id, add one more entry for the id.
+ * <li>Check the unique indexes ({@link UniqueRule}).
  * </ol>
  *
  * <p>Threading: the committer only. One object decides one proposal.
@@ -43,8 +45,12 @@ public final class BatchDecider implements Decider {
     private final Standing standing;
     private final SystemRules systemRules;
     private final ConditionRules conditions;
+    private final UniqueIndexes indexes;
     private final long timestamp;
     private final long now;
+
+    /** Null below the level that has unique indexes. */
+    private @Nullable UniqueRule unique;
 
     /**
      * @param ledgerId id of the ledger, even if this proposal founds it
@@ -53,12 +59,19 @@ public final class BatchDecider implements Decider {
      *     previous block has a later time
      */
     public BatchDecider(
-            Standing standing, Catalog catalog, int level, @Nullable LedgerId ledgerId, long timestamp, long now) {
+            Standing standing,
+            Catalog catalog,
+            UniqueIndexes indexes,
+            int level,
+            @Nullable LedgerId ledgerId,
+            long timestamp,
+            long now) {
         this.standing = standing;
         this.systemRules = new SystemRules(standing, catalog, level, ledgerId);
         this.conditions = new ConditionRules(standing, now);
         this.timestamp = timestamp;
         this.now = now;
+        this.indexes = indexes;
     }
 
     @Override
@@ -173,7 +186,17 @@ public final class BatchDecider implements Decider {
         int entries = added.size();
         addRequest(batch, added);
         checkSequences(added.size());
+        checkUnique(added);
         return new Decision.Added(standing.accept(batch.authorUtf8(), added), entries);
+    }
+
+    private void checkUnique(List<Planned> added) throws IOException {
+        if (systemRules.batchLevel() >= IndexesTable.UNIQUE_LEVEL) {
+            if (unique == null) {
+                unique = new UniqueRule(standing, indexes, now);
+            }
+            unique.accept(added);
+        }
     }
 
     private void addRequest(Batch batch, List<Planned> added) {

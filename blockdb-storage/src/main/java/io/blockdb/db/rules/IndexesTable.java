@@ -19,6 +19,9 @@ public final class IndexesTable extends SystemTable {
     /** The first level of the rules that has this table. */
     public static final int LEVEL = 3;
 
+    /** The first level of the rules that has unique indexes. */
+    public static final int UNIQUE_LEVEL = 4;
+
     private static final String ACTIVE = "active";
     private static final String DELETED = "deleted";
 
@@ -27,7 +30,12 @@ public final class IndexesTable extends SystemTable {
      *
      * @param active whether it declares the index, and does not delete it
      */
-    public record Entry(TableName table, String name, String fields, boolean active) {}
+    public record Entry(TableName table, String name, String fields, boolean unique, boolean active) {}
+
+    /** The level of the rules that an index needs. */
+    public static int levelOf(boolean unique) {
+        return unique ? UNIQUE_LEVEL : LEVEL;
+    }
 
     @Override
     TableName name() {
@@ -48,7 +56,11 @@ public final class IndexesTable extends SystemTable {
             int count = SortField.parse(written).size();
             assert count > 0;
             return new Entry(
-                    TableName.of(path.substring(0, slash)), path.substring(slash + 1), written, ACTIVE.equals(state));
+                    TableName.of(path.substring(0, slash)),
+                    path.substring(slash + 1),
+                    written,
+                    "true".equals(fields.get("unique")),
+                    ACTIVE.equals(state));
         } catch (IllegalArgumentException e) {
             throw new CorruptionException("_indexes", 0, 0, "entry of an index does not parse: " + e.getMessage(), e);
         }
@@ -69,15 +81,18 @@ public final class IndexesTable extends SystemTable {
     @Override
     byte @Nullable [] valueOf(Question question) throws IOException {
         if (question.operation() instanceof Operation.CreateIndex create) {
-            return value(create.fields(), ACTIVE);
+            return value(create.fields(), create.unique(), ACTIVE);
         }
         Entry current = current(question);
-        return current == null ? null : value(current.fields(), DELETED);
+        return current == null ? null : value(current.fields(), current.unique(), DELETED);
     }
 
-    private static byte[] value(String fields, String state) {
+    private static byte[] value(String fields, boolean unique, String state) {
         return SystemTables.json(out -> {
             out.writeStringField("fields", fields);
+            if (unique) {
+                out.writeBooleanField("unique", true);
+            }
             out.writeStringField("state", state);
         });
     }
@@ -99,21 +114,27 @@ public final class IndexesTable extends SystemTable {
             return adds(question);
         }
         Operation.CreateIndex create = (Operation.CreateIndex) question.operation();
-        if (question.rules().batchLevel() < LEVEL) {
+        if (question.rules().batchLevel() < levelOf(create.unique())) {
             throw question.refuse(
                     Reason.LEVEL_CONFLICT,
-                    "indexes need level " + LEVEL + " of the rules, which is "
+                    "the index needs level " + levelOf(create.unique()) + " of the rules, which is "
                             + question.rules().batchLevel());
         }
         if (current != null && current.active()) {
-            if (!current.fields().equals(create.fields())) {
+            if (!current.fields().equals(create.fields()) || current.unique() != create.unique()) {
                 throw question.refuse(
                         Reason.INDEX_CONFLICT,
-                        "index '" + create.name() + "' of table '" + create.table() + "' exists and has the fields "
-                                + current.fields() + "; delete it first, or choose another name");
+                        "index '" + create.name() + "' of table '" + create.table() + "' exists, is "
+                                + (current.unique() ? "" : "not ") + "unique and has the fields " + current.fields()
+                                + "; delete it first, or choose another name");
             }
             return question.exists();
         }
+        checkTable(question, create);
+        return adds(question);
+    }
+
+    private static void checkTable(Question question, Operation.CreateIndex create) throws IOException {
         TableInfo table = question.rules().table(create.table());
         if (create.table().isSystem()
                 || !(table.declared()
@@ -125,7 +146,12 @@ public final class IndexesTable extends SystemTable {
                             ? "table '" + create.table() + "' is BlockDB's own"
                             : "there is no table '" + create.table() + "'");
         }
-        return adds(question);
+        if (create.unique() && question.hasEntries(create.table())) {
+            throw question.refuse(
+                    Reason.INDEX_CONFLICT,
+                    "a unique index needs a table that was never written to, and '" + create.table()
+                            + "' has entries; create a new table with the index, and import the entries there");
+        }
     }
 
     private Finding adds(Question question) throws IOException {
@@ -139,14 +165,17 @@ public final class IndexesTable extends SystemTable {
     @Override
     public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
             throws IOException {
-        if (value != null) {
-            Entry entry = parse(leaf.key(), value);
-            if (entry.table().isSystem()) {
-                return "_indexes has an entry for '" + entry.table() + "', which is BlockDB's own";
-            }
+        Entry entry = value == null ? null : parse(leaf.key(), value);
+        if (entry != null && entry.table().isSystem()) {
+            return "_indexes has an entry for '" + entry.table() + "', which is BlockDB's own";
         }
-        return history.level < LEVEL && history.isWhole
-                ? "an index needs level " + LEVEL + " of the rules, found " + history.level
+        if (entry != null && entry.unique() && entry.active() && history.used.contains(entry.table())) {
+            return "unique index '" + entry.name() + "' is declared for table '" + entry.table()
+                    + "', which has entries";
+        }
+        int needed = levelOf(entry != null && entry.unique());
+        return history.level < needed && history.isWhole
+                ? "an index needs level " + needed + " of the rules, found " + history.level
                 : null;
     }
 }

@@ -1,0 +1,77 @@
+package io.blockdb.db;
+
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.db.rules.UniqueIndexes;
+import io.blockdb.db.rules.UniqueIndexes.Claimant;
+import io.blockdb.db.rules.UniqueIndexes.Unique;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the rules from the unique indexes of an engine. An index first gets every block that it lacks, so the answer
+ * does not depend on how far the background work has come.
+ *
+ * <p>Threading: the committer only.
+ */
+final class UniqueLookup implements UniqueIndexes {
+    private final Engine engine;
+    private Map<TableName, List<Unique>> byTable = Map.of();
+
+    /** The entries of {@code _indexes} below this sequence are in {@link #byTable}. */
+    private long known = -1;
+
+    UniqueLookup(Engine engine) {
+        this.engine = engine;
+    }
+
+    private long applied() {
+        LedgerPoint head = engine.head();
+        return head == null ? 0 : head.entries();
+    }
+
+    @Override
+    public List<Unique> of(TableName table) throws IOException {
+        if (engine.index().newestDeclaration() >= known) {
+            Map<TableName, List<Unique>> found = new HashMap<>();
+            FieldIndexes.declarations(engine, applied()).forEach((sequence, entry) -> {
+                if (entry.unique()) {
+                    found.computeIfAbsent(entry.table(), unused -> new ArrayList<>())
+                            .add(new Unique(entry, sequence));
+                }
+            });
+            byTable = found;
+            known = applied();
+        }
+        return byTable.getOrDefault(table, List.of());
+    }
+
+    @Override
+    public @Nullable Claimant newest(Unique unique, byte[] claim, long before) throws IOException {
+        FieldIndexes indexes = Objects.requireNonNull(engine.fieldIndexes());
+        boolean repaired = false;
+        for (; ; ) {
+            engine.checkWritable(); // Closing the database does not wait for a whole rebuild.
+            DeclaredIndex index =
+                    Objects.requireNonNull(indexes.declared(applied()).get(unique.sequence()));
+            if (indexes.add(index, applied())) {
+                continue;
+            }
+            try {
+                return index.claimant(claim, before);
+            } catch (IOException e) {
+                if (!index.isClosed()) {
+                    if (repaired || !indexes.repair(index, e)) {
+                        throw e;
+                    }
+                    repaired = true;
+                }
+            }
+        }
+    }
+}

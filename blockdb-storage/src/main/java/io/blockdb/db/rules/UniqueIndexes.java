@@ -1,0 +1,36 @@
+package io.blockdb.db.rules;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.find.Claims;
+import io.blockdb.db.find.SortField;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The unique indexes after all applied blocks, published or not.
+ *
+ * <p>Threading: the committer only.
+ */
+public interface UniqueIndexes {
+    /**
+     * A unique index.
+     *
+     * @param sequence of the entry that declares it
+     */
+    record Unique(IndexesTable.Entry entry, long sequence, Claims claims) {
+        public Unique(IndexesTable.Entry entry, long sequence) {
+            this(entry, sequence, new Claims(SortField.parse(entry.fields())));
+        }
+    }
+
+    /** A put whose value has a claim. */
+    record Claimant(byte[] key, long sequence) {}
+
+    /** The unique indexes of a table, in the order of their declarations. */
+    List<Unique> of(TableName table) throws IOException;
+
+    /** The newest put with a claim and a sequence below {@code before}, or null. Erased values may be left out. */
+    @Nullable
+    Claimant newest(Unique index, byte[] claim, long before) throws IOException;
+}

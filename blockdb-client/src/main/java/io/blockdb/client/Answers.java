@@ -135,8 +135,29 @@ final class Answers {
         return new Page<>(List.of(json.number("count")), json.textOrNull("cursor"));
     }
 
-    static Page<Row> rows(Answer answer, String table) {
+    static Found searched(Answer answer, String table) {
         Json json = success(answer);
+        return new Found(rows(json, table), json.textOrNull("index"), json.number("examined"));
+    }
+
+    static List<Index> indexes(Answer answer) {
+        return success(answer).objects("indexes").stream()
+                .map(json -> new Index(
+                        json.text("table"),
+                        json.text("name"),
+                        json.text("fields"),
+                        json.flag("unique"),
+                        json.number("indexed"),
+                        json.number("entries"),
+                        json.number("bytes")))
+                .toList();
+    }
+
+    static Page<Row> rows(Answer answer, String table) {
+        return rows(success(answer), table);
+    }
+
+    private static Page<Row> rows(Json json, String table) {
         List<Row> rows = new ArrayList<>();
         for (Json item : json.objects("entries")) {
             rows.add(new Row(
@@ -178,8 +199,8 @@ final class Answers {
                         : json.objects("failures").stream().map(Json::all).toList());
     }
 
-    /** The sequence number of the entry that records an erasure. */
-    static long erasure(Answer answer) {
+    /** The sequence number of the entry that records an erasure, or declares or deletes an index. */
+    static long sequence(Answer answer) {
         return success(answer).number("sequence_number");
     }
 

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * {@link BlockDbClientBuilder#retryFor} allows, with another server if there are several. Only calls that are safe to
  * repeat are repeated: reads; writes to write-once tables, where an identical write has no further effect; and all
  * other writes, because the client sends an {@code Idempotency-Key} with each, by which the server recognises it for 24
- * hours. {@link #alterTable} is not repeated once it may have arrived. If a write may have been carried out but no
+ * hours. {@link #alterTable} and {@link #deleteIndex} are not repeated once they may have arrived.
+ * If a write may have been carried out but no
  * answer confirms it, the call always fails with {@link OutcomeUnknownException}.
  *
  * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #receipt(Key)}, {@link #getVerified} and
@@ -319,6 +320,74 @@ public final class BlockDbClient implements AutoCloseable {
         return transport.call(call, Answers::verified);
     }
 
+    // ---- Finding by content
+
+    /** The entries that a search finds, as of one moment. Pages are fetched as in {@link #scan}. */
+    public Iterable<Row> find(Find find) {
+        return () -> new Listing<>(cursor -> findPage(find, cursor).page());
+    }
+
+    /**
+     * One page of a search, and the index that was used.
+     *
+     * @param cursor of the previous page; null for the first
+     * @throws RefusedException if the search cannot be parsed, or needs more than {@link Find#scanLimit} entries
+     */
+    public Found findPage(Find find, @Nullable String cursor) {
+        return transport.call(read(find.path(cursor)), answer -> Answers.searched(answer, find.table()));
+    }
+
+    /** Like {@link #find}, but without the values. */
+    public Iterable<Key> keys(Find find) {
+        return () -> new Listing<>(cursor -> transport.call(
+                read(find.path(cursor).withFlag("keys_only", true)), answer -> Answers.keys(answer, find.table())));
+    }
+
+    /** The number of entries that a search finds. The server counts them. */
+    public long count(Find find) {
+        return transport
+                .call(read(find.path(null).withFlag("count", true)), Answers::count)
+                .items()
+                .get(0);
+    }
+
+    /** The indexes of the tables that the caller may read. */
+    public List<Index> indexes() {
+        return transport.call(read(Paths.of("/api/v1/indexes")), Answers::indexes);
+    }
+
+    /**
+     * Declares an index, which the server builds in the background. Declaring it again has no effect.
+     *
+     * @param fields such as {@code customer.id, date:desc}
+     * @return sequence number of the entry that declares it
+     * @throws RefusedException if it exists with another declaration, or the table does not exist
+     */
+    public long createIndex(String table, String name, String fields) {
+        return writes.createIndex(table, name, fields, false);
+    }
+
+    /**
+     * Like {@link #createIndex}. From now on a write is refused if another key has the same values in these fields
+     * ({@link RefusedException#isDuplicateValue}).
+     *
+     * @throws RefusedException also if the table was ever written to
+     */
+    public long createUniqueIndex(String table, String name, String fields) {
+        return writes.createIndex(table, name, fields, true);
+    }
+
+    /**
+     * Deletes an index.
+     *
+     * @return sequence number of the entry that records this
+     * @throws RefusedException if there is no such index
+     * @throws OutcomeUnknownException if it may have been deleted; the client does not repeat the call
+     */
+    public long deleteIndex(String table, String name) {
+        return writes.deleteIndex(table, name);
+    }
+
     // ---- Proving
 
     /**
@@ -345,7 +414,7 @@ public final class BlockDbClient implements AutoCloseable {
         Call call = read(Paths.of("/api/v1/ledger/receipt").with("sequence", sequence));
         return proved(call, receipt -> receipt.sequence() == sequence)
                 .orElseThrow(() -> new RefusedException(new Problem(
-                        404, true, "NotFound", "no entry " + sequence, List.of(), -1, false, -1, null, null)));
+                        404, true, "NotFound", "no entry " + sequence, List.of(), -1, null, -1, null, null)));
     }
 
     /**

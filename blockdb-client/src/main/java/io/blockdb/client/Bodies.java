@@ -58,6 +58,15 @@ final class Bodies {
         });
     }
 
+    static byte[] index(String table, String name, String fields, boolean unique) {
+        return JsonTree.write(json -> {
+            json.writeStringField("table", table);
+            json.writeStringField("name", name);
+            json.writeStringField("fields", fields);
+            json.writeBooleanField("unique", unique);
+        });
+    }
+
     static byte[] erasable(boolean erasable) {
         return JsonTree.write(json -> json.writeBooleanField("erasable", erasable));
     }

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ours whether a BlockDB server answered; false for a proxy or another program
  * @param error the refusal's name
- * @param conditionFailed whether a condition of a write does not hold
- * @param currentSequence the newest revision of that condition's key; -1 if there is none
+ * @param reason which rule refused a write; null if the server names none
+ * @param currentSequence the newest revision of a failed condition's key; -1 if there is none
  * @param retrySafe whether the server says that the request is safe to repeat; null if it does not say
  * @param erasureSequence -1 if there is none
  */
@@ -22,7 +22,7 @@ record Problem(
         String message,
         List<Integer> operations,
         long erasureSequence,
-        boolean conditionFailed,
+        @Nullable String reason,
         long currentSequence,
         @Nullable Boolean retrySafe,
         @Nullable Duration retryAfter) {
@@ -32,8 +32,6 @@ record Problem(
      * mean that a key is absent.
      */
     private static final String NO_SUCH_PATH = "NO_SUCH_PATH";
-
-    private static final String CONDITION_FAILED = "CONDITION_FAILED";
 
     static Problem of(Answer answer) {
         try {
@@ -60,7 +58,7 @@ record Problem(
                     json.text("message"),
                     List.copyOf(operations),
                     erasure == null ? -1 : erasure,
-                    CONDITION_FAILED.equals(json.textOrNull("reason")),
+                    json.textOrNull("reason"),
                     current == null ? -1 : current,
                     json.flagOrNull("retry_safe"),
                     answer.retryAfter());
@@ -77,7 +75,7 @@ record Problem(
                 "not an answer from BlockDB: " + answer.excerpt(EXCERPT_LENGTH),
                 List.of(),
                 -1,
-                false,
+                null,
                 -1,
                 null,
                 answer.retryAfter());

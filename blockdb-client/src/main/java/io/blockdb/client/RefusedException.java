@@ -38,7 +38,12 @@ public final class RefusedException extends BlockDbClientException {
 
     /** Whether a condition of the batch does not hold: see {@link Batch#expect}. */
     public boolean isConditionFailed() {
-        return problem.conditionFailed();
+        return "CONDITION_FAILED".equals(problem.reason());
+    }
+
+    /** Whether another key has the same values in the fields of a unique index. */
+    public boolean isDuplicateValue() {
+        return "DUPLICATE_VALUE".equals(problem.reason());
     }
 
     /**

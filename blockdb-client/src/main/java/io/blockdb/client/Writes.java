@@ -87,7 +87,7 @@ final class Writes {
     long erase(Key key, long sequence, String reason) {
         // Erasing the same entry again has no further effect.
         return transport.call(
-                call("POST", path("/api/v1/erase"), Bodies.erase(key, sequence, reason), null), Answers::erasure);
+                call("POST", path("/api/v1/erase"), Bodies.erase(key, sequence, reason), null), Answers::sequence);
     }
 
     Table createTable(Table table) {
@@ -108,6 +108,21 @@ final class Writes {
                 Call.Repeat.UNSAFE_WRITE,
                 timeout);
         return transport.call(call, Answers::table);
+    }
+
+    long createIndex(String table, String name, String fields, boolean unique) {
+        // Declaring the same index again has no further effect.
+        byte[] body = Bodies.index(table, name, fields, unique);
+        return transport.call(call("POST", path("/api/v1/indexes"), body, null), Answers::sequence);
+    }
+
+    long deleteIndex(String table, String name) {
+        // A late repetition could delete an index that somebody else declared in the meantime.
+        Paths path = Paths.of("/api/v1/indexes/" + Paths.encoded(name))
+                .with("table", table)
+                .with("ledger", ledger);
+        Call call = new Call("DELETE", path.toString(), null, Call.JSON, null, Call.Repeat.UNSAFE_WRITE, timeout);
+        return transport.call(call, Answers::sequence);
     }
 
     List<Table> tables() {

@@ -3,7 +3,9 @@ package io.blockdb.client;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +16,8 @@ import io.blockdb.server.Server;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -77,6 +81,44 @@ class RealServerTest {
             assertTrue(refused.getMessage().contains("use http:// instead of https://"), refused.getMessage());
             assertEquals(List.of(), timing.pauses, "it is not tried again");
         }
+    }
+
+    @Test
+    void findsByContent() {
+        String table = "a/b c";
+        client.createTable(new Table(table, Table.Policy.VERSIONED, false));
+        assertEquals(client.createUniqueIndex(table, "by_n", "n"), client.createUniqueIndex(table, "by_n", "n"));
+        client.createIndex(table, "by_s", "s:desc");
+        Commit first = client.put(Key.of(table, "a"), "{\"n\":1,\"s\":\"it's + &\"}");
+        client.write(new Batch().put(Key.of(table, "b"), "{\"n\":2}").put(Key.of(table, "c"), "{\"n\":3}"));
+        assertTrue(assertThrows(RefusedException.class, () -> client.put(Key.of(table, "d"), "{\"n\":3}"))
+                .isDuplicateValue());
+
+        Find larger = Find.in(table).where("n > 1").pageSize(1);
+        assertEquals(List.of("c={\"n\":3}", "b={\"n\":2}"), texts(client.find(larger.order("n:desc"))));
+        assertIterableEquals(List.of(Key.of(table, "b"), Key.of(table, "c")), client.keys(larger));
+        assertEquals(2, client.count(larger));
+        assertEquals(0, client.count(larger.at(first.height())));
+        Instant then = Instant.EPOCH.plus(first.timestamp(), ChronoUnit.MICROS);
+        assertEquals(
+                1,
+                client.count(
+                        Find.in(table).where("s = " + Find.quoted("it's + &")).at(then)));
+        assertEquals("by_n", client.findPage(larger, null).index());
+        assertEquals(
+                List.of(true, false),
+                client.indexes().stream().map(Index::unique).toList());
+
+        client.deleteIndex(table, "by_n");
+        assertNull(client.findPage(larger, null).index());
+        assertEquals(
+                413,
+                assertThrows(RefusedException.class, () -> client.count(larger.scanLimit(1)))
+                        .status());
+        assertEquals(
+                400,
+                assertThrows(RefusedException.class, () -> client.count(larger.where("n")))
+                        .status());
     }
 
     @Test

@@ -1,0 +1,90 @@
+package io.blockdb.client;
+
+import io.blockdb.base.TableName;
+import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Selects entries by the fields of their JSON values: {@code Find.in("invoices").where("total >= 1000")}. Immutable;
+ * every method returns a changed copy. The result shows the state of one moment, however many pages it has.
+ */
+public final class Find {
+    private static final int PAGE_SIZE_MAX = 1000;
+
+    private final String table;
+    private final Map<String, String> parameters;
+
+    private Find(String table, Map<String, String> parameters) {
+        this.table = table;
+        this.parameters = parameters;
+    }
+
+    /**
+     * All entries of a table.
+     *
+     * @throws IllegalArgumentException if the table's name is not valid
+     */
+    public static Find in(String table) {
+        return new Find(TableName.of(table).toString(), Map.of());
+    }
+
+    /** A text in quotes, for a condition: {@code where("name = " + Find.quoted(input))}. */
+    public static String quoted(String text) {
+        return "'" + text.replace("'", "''") + "'";
+    }
+
+    /** Sets the conditions, such as {@code customer.id = 17 and total >= 1000}. The server parses them. */
+    public Find where(String conditions) {
+        return with("where", conditions);
+    }
+
+    /** Sorts by fields, such as {@code date:desc, total}. Entries without one of the fields are left out. */
+    public Find order(String fields) {
+        return with("order", fields);
+    }
+
+    /** Searches the state after the block of this height. */
+    public Find at(long height) {
+        return with("at", height);
+    }
+
+    /** Searches the state of a past time. */
+    public Find at(Instant time) {
+        return with("at", time);
+    }
+
+    /**
+     * Sets the number of rows for each request; default: 100.
+     *
+     * @throws IllegalArgumentException unless it is 1 to 1,000
+     */
+    public Find pageSize(int rows) {
+        if (rows < 1 || rows > PAGE_SIZE_MAX) {
+            throw new IllegalArgumentException("a page has 1 to " + PAGE_SIZE_MAX + " rows, not " + rows);
+        }
+        return with("limit", rows);
+    }
+
+    /** Sets how many entries the server may read for one request before it refuses; default and maximum: 1,000,000. */
+    public Find scanLimit(long entries) {
+        return with("scan_limit", entries);
+    }
+
+    private Find with(String name, Object value) {
+        Map<String, String> changed = new TreeMap<>(parameters);
+        changed.put(name, value.toString());
+        return new Find(table, changed);
+    }
+
+    String table() {
+        return table;
+    }
+
+    Paths path(@Nullable String cursor) {
+        Paths path = Paths.of("/api/v1/find").with("table", table);
+        parameters.forEach(path::with);
+        return path.with("cursor", cursor).with("encoding", "base64");
+    }
+}

@@ -2,6 +2,8 @@ package io.blockdb.io;
 
 import java.io.IOException;
 import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Objects;
 import net.openhft.chronicle.bytes.MappedBytesStore;
@@ -67,6 +69,10 @@ final class ChronicleMappedFile implements MappedFile {
                 }
             }
         } catch (IOException e) {
+            if (Files.notExists(file)) {
+                // Another process has deleted it. Chronicle reports that like any other failure to open a file.
+                throw (IOException) new NoSuchFileException(file.toString()).initCause(e);
+            }
             throw DiskFileSystem.located(file, e);
         } finally {
             if (interrupted) {

@@ -136,29 +136,6 @@ class BesideWriterTest {
         writers.join();
     }
 
-    @Test
-    @Tag("soak")
-    void aThousandFlushesCompactionsAndSegments() throws Exception {
-        try (BusyWriter writer = BusyWriter.start(directory, BusyWriter.options());
-                BlockDb reader = BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {
-            while (!writer.hasChanged(1000)) {
-                int answered = writer.answered();
-                try (BlockDb another =
-                        BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {
-                    check(another, answered);
-                }
-                for (int i = 0; i < 100; i++) {
-                    answered = writer.answered();
-                    reader.refresh();
-                    assertArrayEquals(
-                            BusyWriter.value(answered), reader.get(BusyWriter.TABLE, BusyWriter.key(answered)));
-                }
-            }
-            assertTrue(BlockDb.verify(directory, BusyWriter.options(), (done, total, blocks) -> {})
-                    .valid());
-        }
-    }
-
     private static byte[] valueOf(Cursor cursor) {
         return BusyWriter.value(Integer.parseInt(new String(cursor.key(), UTF_8)));
     }

@@ -9,9 +9,7 @@ import io.blockdb.base.Position;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.LastBlock;
-import io.blockdb.db.rules.BatchDecider;
 import io.blockdb.db.rules.Catalog;
-import io.blockdb.db.rules.Genesis;
 import io.blockdb.db.rules.ScannedErasures;
 import io.blockdb.db.rules.Standing;
 import io.blockdb.db.rules.VerifiedBlock;
@@ -23,10 +21,7 @@ import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.NotBegunException;
 import io.blockdb.proof.BlockHeader;
-import io.blockdb.proof.EntryLeaf;
-import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
@@ -230,66 +225,34 @@ public final class Engine {
     private Applied applyLocked(Proposal proposal) throws IOException {
         long begin = timings.now();
         LedgerPoint before = ledger.head();
-        long timestamp = Math.max(proposal.timestamp(), before == null ? 0 : before.timestamp());
-        LedgerId id = before == null ? proposal.ledgerId() : ledgerId;
-        Standing standing =
-                new Standing(index, before == null ? null : ledger, lastBlock, before == null ? 0 : before.entries());
-        Decider decider = new BatchDecider(standing, catalog, unique, level, id, timestamp, proposal.timestamp());
-        List<Decision> decisions = new ArrayList<>(proposal.batches().size());
-        for (Batch batch : proposal.batches()) {
-            String unfit = timestamp > EntryLeaf.NUMBER_MAX
-                    ? "the proposal's time " + timestamp
-                            + " is over 2^53 - 1; correct the clock of the node that proposes"
-                    : Genesis.problem(
-                            batch,
-                            before != null,
-                            proposal.ledgerId() != null,
-                            standing.planned().isEmpty());
-            decisions.add(unfit == null ? decider.decide(batch) : refusedAsInvalid(unfit));
-        }
+        ProposedBlock block = new ProposedBlock(
+                proposal,
+                before,
+                ledgerId,
+                new Standing(index, before == null ? null : ledger, lastBlock, before == null ? 0 : before.entries()));
+        Decider decider = block.decide(catalog, unique, level);
         timings.record(Timings.Stage.DECIDE, begin);
         // Read before the append: a read that fails must change nothing.
-        List<@Nullable BlockHeader> earlier = earlierBlocks(decisions, standing.firstSequence());
+        List<@Nullable BlockHeader> earlier = block.earlierBlocks(lastBlock);
         Ledger.Appended appended = null;
-        if (!standing.planned().isEmpty() && id != null) {
-            appended = append(standing, id, timestamp, proposal.position());
-            ledgerId = id;
+        if (!block.planned().isEmpty()) {
+            appended = append(block, proposal.position());
+            ledgerId = appended.header().ledgerId();
             decider.tablesChanged().forEach(catalog::put);
             level = decider.level();
         }
         appliedPosition = proposal.position();
         publication.add(proposal.position(), ledger.head());
-        return new Applied(Outcomes.of(decisions, earlier, appended), appended == null ? null : ledger.head());
+        return new Applied(Outcomes.of(block.decisions(), earlier, appended), appended == null ? null : ledger.head());
     }
 
-    private static Decision refusedAsInvalid(String why) {
-        return new Decision.Refused(new RefusedException(RefusedException.Reason.INVALID, List.of(), why));
-    }
-
-    private Ledger.Appended append(Standing standing, LedgerId id, long timestamp, Position position)
-            throws IOException {
+    private Ledger.Appended append(ProposedBlock block, Position position) throws IOException {
         long begin = timings.now();
-        List<Planned> planned = standing.planned();
-        List<BlockEntry> entries = new ArrayList<>(planned.size());
-        byte[] hashes = new byte[planned.size() * Hash.LENGTH];
-        for (int i = 0; i < planned.size(); i++) {
-            BlockEntry entry = planned.get(i).encode(standing.author(i), standing.isJoined(i));
-            System.arraycopy(entry.leafHash(), 0, hashes, i * Hash.LENGTH, Hash.LENGTH);
-            entries.add(entry);
-        }
-        LedgerPoint before = ledger.head();
-        BlockHeader header = new BlockHeader(
-                entries.size(),
-                before == null ? 0 : before.blocks(),
-                standing.firstSequence(),
-                timestamp,
-                id,
-                before == null ? Hash.ZERO : before.lastHash(),
-                MerkleTree.root(hashes, entries.size()));
+        List<BlockEntry> entries = block.entries();
         ledger.keepFree(index.unflushedBytes());
-        Ledger.Appended appended = ledger.append(header, entries, position);
+        Ledger.Appended appended = ledger.append(block.header(entries), entries, position);
         begin = timings.record(Timings.Stage.WRITE, begin);
-        indexer.add(planned, appended, entries);
+        indexer.add(block.planned(), appended, entries);
         index.blockInserted(headAfterAppend());
         timings.record(Timings.Stage.INDEX, begin);
         return appended;
@@ -301,18 +264,6 @@ public final class Engine {
             throw new IllegalStateException("a ledger without a head after an append");
         }
         return head;
-    }
-
-    /** For each decision that names a batch of an earlier block, the header of that block; null for the others. */
-    private List<@Nullable BlockHeader> earlierBlocks(List<Decision> decisions, long firstSequence) throws IOException {
-        List<@Nullable BlockHeader> headers = new ArrayList<>(decisions.size());
-        for (Decision decision : decisions) {
-            headers.add(
-                    decision instanceof Decision.Existing existing && existing.sequence() < firstSequence
-                            ? lastBlock.of(existing.sequence()).header()
-                            : null);
-        }
-        return headers;
     }
 
     /**

@@ -78,7 +78,7 @@ final class Follower {
                 }
             }
         } finally {
-            index.letGoUnused();
+            index.sstables().letGoUnused();
         }
     }
 
@@ -118,10 +118,10 @@ final class Follower {
         while (isNewer(fileSystem, number)) {
             Version version =
                     StoredIndex.readBesideWriter(fileSystem, directory).version();
-            if (version.number() <= number || index.isAnother(version)) {
+            if (version.number() <= number || index.sstables().isAnother(version)) {
                 return null;
             }
-            if (index.hold(version)) {
+            if (index.sstables().hold(version)) {
                 return version;
             }
         }

@@ -126,7 +126,7 @@ final class Opener {
             Index index = newIndex(found.version());
             Opened opened = null;
             try {
-                if (index.hold(found.version())) {
+                if (index.sstables().hold(found.version())) {
                     opened = open(found, index);
                     return opened;
                 }

@@ -23,10 +23,7 @@ import io.blockdb.sstable.SstableFormat;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.Lock;
@@ -35,8 +32,6 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The LSM index. The newest entries are in the active memtable, older ones in memtables that wait to be flushed, the
@@ -50,11 +45,10 @@ import org.slf4j.LoggerFactory;
  * thread, without locks: a reader uses the current {@link IndexState}.
  */
 public final class Index implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Index.class);
 
     private final Options options;
     private final SstableCache cache;
-    private final LongConsumer deleteFile;
+    private final SstableUse sstables;
 
     /** Counts the memory that other databases share; null if this one has its own. */
     private final MemtableMemory.@Nullable Use memory;
@@ -68,22 +62,9 @@ public final class Index implements AutoCloseable {
     private final Object monitor = new Object();
 
     @GuardedBy("monitor")
-    private final Map<Long, Integer> fileUsers = new HashMap<>();
-
-    /** The SSTables that stay open because another process may delete them: those of every version in use. */
-    @GuardedBy("monitor")
-    private final Map<Long, Held> held = new HashMap<>();
-
-    /** An SSTable that stays open; its level does not matter. */
-    private record Held(SstableInfo file, SharedSstable open) {}
-
-    @GuardedBy("monitor")
     private Runnable wakeMaintenance = () -> {};
 
     private volatile Supplier<@Nullable String> problem = () -> null;
-
-    @GuardedBy("monitor")
-    private boolean closed;
 
     /** Whether compactions fail or have too little disk space. */
     private volatile boolean compactionBlocked;
@@ -112,9 +93,9 @@ public final class Index implements AutoCloseable {
         this.options = options;
         this.memory = memory == null ? null : memory.use();
         this.cache = cache;
-        this.deleteFile = deleteFile;
+        this.sstables = new SstableUse(cache, deleteFile);
         synchronized (monitor) {
-            this.state = new IndexState(new Memtable(), List.of(), live(version));
+            this.state = new IndexState(new Memtable(), List.of(), sstables.live(version));
         }
     }
 
@@ -290,7 +271,7 @@ public final class Index implements AutoCloseable {
             if (flushed != null) {
                 frozen.remove(flushed);
             }
-            state = new IndexState(before.active(), List.copyOf(frozen), live(version));
+            state = new IndexState(before.active(), List.copyOf(frozen), sstables.live(version));
             if (memory != null) {
                 memory.set(unflushedBytes());
             }
@@ -299,72 +280,9 @@ public final class Index implements AutoCloseable {
         over.retire();
     }
 
-    @GuardedBy("monitor")
-    private LiveTables live(Version version) {
-        for (long file : files(version)) {
-            fileUsers.merge(file, 1, Integer::sum);
-        }
-        return new LiveTables(version, () -> letGo(version));
-    }
-
-    /**
-     * Opens the SSTables of a version and keeps them open while it is in use, because another process may delete them.
-     * Damage is left to the reads that meet it. If the version is not put in place, {@link #letGoUnused} closes them.
-     *
-     * @return false if one of them is gone
-     */
-    public boolean hold(Version version) throws IOException {
-        for (SstableInfo file : version.files()) {
-            long number = file.fileNumber();
-            synchronized (monitor) {
-                if (held.containsKey(number)) {
-                    continue;
-                }
-            }
-            try {
-                SharedSstable opened = cache.acquire(number);
-                synchronized (monitor) {
-                    held.put(number, new Held(file.movedTo(0), opened));
-                }
-            } catch (NoSuchFileException e) {
-                return false;
-            } catch (CorruptionException | UnsupportedFormatException e) {
-                LOG.debug("SSTable {} is not kept open: {}", number, e.toString());
-            }
-        }
-        return true;
-    }
-
-    /**
-     * Whether a version belongs to an index that was rebuilt. Its files may have the numbers of others that are still
-     * open here.
-     */
-    public boolean isAnother(Version version) {
-        synchronized (monitor) {
-            for (SstableInfo file : version.files()) {
-                Held known = held.get(file.fileNumber());
-                if (known != null && !known.file.equals(file.movedTo(0))) {
-                    return true;
-                }
-            }
-            return false;
-        }
-    }
-
-    /** Closes the SSTables that {@link #hold} has opened and that no version in use has. */
-    public void letGoUnused() {
-        List<SharedSstable> free = new ArrayList<>();
-        synchronized (monitor) {
-            Set<Long> unused = new HashSet<>(held.keySet());
-            unused.removeAll(fileUsers.keySet());
-            for (long file : unused) {
-                Held kept = held.remove(file);
-                if (kept != null) {
-                    free.add(kept.open);
-                }
-            }
-        }
-        free.forEach(SharedSstable::close);
+    /** Which SSTables are in use. */
+    public SstableUse sstables() {
+        return sstables;
     }
 
     /**
@@ -378,7 +296,7 @@ public final class Index implements AutoCloseable {
             IndexState before = state;
             IndexState memtables = newest == null ? before : newest;
             over = before.tables();
-            state = new IndexState(memtables.active(), memtables.frozen(), live(version));
+            state = new IndexState(memtables.active(), memtables.frozen(), sstables.live(version));
             unreadable = null;
             if (memory != null) {
                 memory.set(unflushedBytes());
@@ -388,45 +306,6 @@ public final class Index implements AutoCloseable {
             deadRanges.forget();
         }
         over.retire();
-    }
-
-    private void letGo(Version version) {
-        List<Long> unused = new ArrayList<>();
-        List<SharedSstable> free = new ArrayList<>();
-        synchronized (monitor) {
-            for (long file : files(version)) {
-                if (fileUsers.merge(file, -1, Integer::sum) == 0) {
-                    fileUsers.remove(file);
-                    unused.add(file);
-                    Held kept = held.remove(file);
-                    if (kept != null) {
-                        free.add(kept.open);
-                    }
-                }
-            }
-            if (closed) {
-                // A cursor outlived its database. Another database may use the directory by now, with the same file
-                // names.
-                unused.clear();
-            }
-        }
-        free.forEach(SharedSstable::close);
-        for (long file : unused) {
-            cache.drop(file, () -> deleteFile.accept(file));
-        }
-    }
-
-    /** Deletes an SSTable that no reader has seen. */
-    void deleteFile(long number) {
-        deleteFile.accept(number);
-    }
-
-    private static Set<Long> files(Version version) {
-        Set<Long> files = new HashSet<>();
-        for (SstableInfo file : version.files()) {
-            files.add(file.fileNumber());
-        }
-        return files;
     }
 
     /** Keeps the first failure of the background work. Nothing is written after it. */
@@ -663,13 +542,7 @@ public final class Index implements AutoCloseable {
     /** Closes the SSTables. Those in use are closed by their last reader. No file is deleted any more. */
     @Override
     public void close() {
-        List<SharedSstable> free;
-        synchronized (monitor) {
-            closed = true;
-            free = held.values().stream().map(Held::open).toList();
-            held.clear();
-        }
-        free.forEach(SharedSstable::close);
+        sstables.close();
         if (memory != null) {
             memory.end();
         }

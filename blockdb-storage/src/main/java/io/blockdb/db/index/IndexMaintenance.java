@@ -509,7 +509,7 @@ public final class IndexMaintenance {
         version = next;
         index.install(version, flushed);
         doubtful.removeAll(added);
-        doubtful.forEach(index::deleteFile);
+        doubtful.forEach(index.sstables()::deleteFile);
         doubtful.clear();
     }
 

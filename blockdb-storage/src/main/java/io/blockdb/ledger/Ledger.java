@@ -9,7 +9,6 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
-import io.blockdb.io.WritableFile;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
@@ -48,28 +47,16 @@ public final class Ledger implements AutoCloseable {
     private final FrameEncoder encoder;
     /** Held while the end of the ledger is recorded. */
     private final Object recordLock = new Object();
-    /** Held while the last segment is synced or replaced. */
-    private final Object syncLock = new Object();
+    /** Held while a read-only ledger opens its tree or moves its head. */
+    private final Object followLock = new Object();
 
     /** Written by the committer, read by all. */
     private volatile @Nullable LedgerPoint head;
 
-    private volatile long syncedBlocks;
-    /** The last segment is synced at least up to here. */
-    private volatile BlockPlace syncedPlace;
-
-    private volatile @Nullable IOException failure;
-    private volatile boolean closed;
-
     /** Set at opening if the ledger is writable. A read-only ledger creates the tree on first use. */
     private volatile @Nullable LedgerTree tree;
 
-    /**
-     * Used by the committer, replaced under {@link #syncLock}. Null after the last segment was sealed, until the next
-     * append.
-     */
-    private @Nullable SegmentWriter writer;
-
+    private final LastSegment last;
     private final DiskRoom room;
 
     private Ledger(
@@ -95,9 +82,7 @@ public final class Ledger implements AutoCloseable {
         this.room = new DiskRoom(environment.fileSystem(), directory, options.diskReserve());
         this.encoder = new FrameEncoder(options.inlineValueLimit());
         this.head = found.end();
-        this.syncedBlocks = found.durableBlocks();
-        this.syncedPlace = Segment.beginOf(Math.max(1, found.lastSegment()));
-        this.writer = writer;
+        this.last = new LastSegment(found, writer, options.readOnly());
     }
 
     /**
@@ -157,7 +142,7 @@ public final class Ledger implements AutoCloseable {
     public LedgerTree tree() {
         LedgerTree known = tree;
         if (known == null) {
-            synchronized (syncLock) {
+            synchronized (followLock) {
                 known = tree;
                 if (known == null) {
                     known = LedgerTree.open(
@@ -180,18 +165,12 @@ public final class Ledger implements AutoCloseable {
 
     /** Approximate number of bytes appended since the last sync. Any thread may call this. */
     public long unsyncedBytes() {
-        LedgerPoint end = head;
-        if (end == null) {
-            return 0;
-        }
-        BlockPlace synced = syncedPlace;
-        long offset = end.place().offset();
-        return end.place().segment() == synced.segment() ? offset - synced.offset() : offset;
+        return last.unsyncedBytes(head);
     }
 
     /** Number of blocks known to be synced. A read-only ledger may have more readable blocks. */
     public long syncedBlocks() {
-        return syncedBlocks;
+        return last.syncedBlocks();
     }
 
     /** What opening the ledger found and did, one sentence each. */
@@ -222,7 +201,7 @@ public final class Ledger implements AutoCloseable {
 
     /** The reason why the ledger accepts no more appends, or null. */
     public @Nullable IOException failure() {
-        return failure;
+        return last.failure();
     }
 
     /**
@@ -245,14 +224,14 @@ public final class Ledger implements AutoCloseable {
      *     a new segment failed, nothing was changed, {@link #failure} stays null, and the next append tries again
      */
     public Appended append(BlockHeader header, List<BlockEntry> entries, Position position) throws IOException {
-        checkAppendable();
+        last.checkAppendable();
         LedgerPoint end = head;
         LedgerPoint before = end == null ? GENESIS : end;
         assert header.entryCount() == entries.size() : header;
         assert header.height() == before.blocks() : header;
         assert header.firstSequence() == before.entries() : header;
         assert header.previousHash().equals(before.lastHash()) : header;
-        SegmentWriter current = writer;
+        SegmentWriter current = last.writer();
         long needed = DiskRoom.upperBound(entries) - (current == null ? 0 : current.ahead());
         if (room.allowed() < needed) {
             room.check(needed, tree().spaceWanted());
@@ -265,25 +244,14 @@ public final class Ledger implements AutoCloseable {
             room.lookAgain();
             throw e;
         } catch (IOException | RuntimeException | Error e) {
-            fail(e);
+            last.fail(e);
             throw e;
-        }
-    }
-
-    private void checkAppendable() throws IOException {
-        if (closed || options.readOnly()) {
-            throw new IllegalStateException(closed ? "the ledger is closed" : "the ledger is open for reading only");
-        }
-        IOException failed = failure;
-        if (failed != null) {
-            throw new IOException(
-                    "the ledger accepts no more writes because one failed: " + failed.getMessage(), failed);
         }
     }
 
     private Appended appendEncoded(SegmentWriter segment, BlockHeader header, Position position) throws IOException {
         BlockPlace place = segment.next();
-        ByteWriter frame = encoder.placed(segment.header().nonce(), place.offset(), syncedBlocks, position);
+        ByteWriter frame = encoder.placed(segment.header().nonce(), place.offset(), last.syncedBlocks(), position);
         room.take(segment.append(frame, lengthMax(segment)) + TreeNodes.BYTES_PER_LEAF);
         pool.index(place.segment()).note(header.height(), header.firstSequence(), place.offset());
         Hash hash = MerkleTree.leafHash(frame.array(), FrameFormat.HEAD_LENGTH, BlockHeader.LENGTH);
@@ -308,7 +276,7 @@ public final class Ledger implements AutoCloseable {
      * caller must create a new one.
      */
     private @Nullable SegmentWriter segmentFor(LedgerPoint before, int length) throws IOException {
-        SegmentWriter current = writer;
+        SegmentWriter current = last.writer();
         if (current == null) {
             return null;
         }
@@ -316,7 +284,7 @@ public final class Ledger implements AutoCloseable {
         if (end <= options.segmentSize() || !current.hasFrames()) {
             return current;
         }
-        sealSegment(current, before);
+        last.sealSegment(current, before);
         return null;
     }
 
@@ -333,15 +301,6 @@ public final class Ledger implements AutoCloseable {
     /** The point before block 0. */
     public static final LedgerPoint GENESIS = new LedgerPoint(0, 0, Hash.ZERO, 0, Position.NONE, Segment.beginOf(1));
 
-    private void sealSegment(SegmentWriter full, LedgerPoint before) throws IOException {
-        synchronized (syncLock) {
-            full.seal(before);
-            full.close();
-            writer = null;
-            syncedBlocks = before.blocks();
-        }
-    }
-
     /**
      * Sets how many bytes to keep free in addition to the reserve, for writes of other components.
      *
@@ -354,9 +313,7 @@ public final class Ledger implements AutoCloseable {
     private SegmentWriter beginSegment(LedgerPoint before, BlockHeader header) throws IOException {
         SegmentWriter created =
                 SegmentWriter.create(environment, directory, pool.last() + 1, before, header.ledgerId());
-        synchronized (syncLock) {
-            writer = created;
-        }
+        last.begin(created);
         pool.begun(created.header());
         return created;
     }
@@ -367,44 +324,9 @@ public final class Ledger implements AutoCloseable {
      * @throws IOException if the sync failed; the ledger then accepts no more writes and does not retry the sync
      */
     public void sync() throws IOException {
-        syncSegments();
+        last.sync(this::head);
         if (!options.readOnly()) {
             tree().settle();
-        }
-    }
-
-    private void syncSegments() throws IOException {
-        synchronized (syncLock) {
-            IOException failed = failure;
-            if (failed != null) {
-                throw new IOException(
-                        "the ledger was not synced because a write failed: " + failed.getMessage(), failed);
-            }
-            LedgerPoint target = head;
-            if (target == null || target.blocks() <= syncedBlocks || options.readOnly()) {
-                return;
-            }
-            SegmentWriter current = writer;
-            if (current == null) {
-                throw new IllegalStateException("the ledger is closed");
-            }
-            try {
-                current.sync(target.place().offset());
-            } catch (IOException | RuntimeException | Error e) {
-                fail(e);
-                throw e;
-            }
-            syncedBlocks = target.blocks();
-            syncedPlace = target.place();
-        }
-    }
-
-    /** Stops all writes. Keeps the first cause. */
-    private void fail(Throwable cause) {
-        synchronized (syncLock) {
-            if (failure == null) {
-                failure = cause instanceof IOException e ? e : new IOException(cause.toString(), cause);
-            }
         }
     }
 
@@ -422,12 +344,12 @@ public final class Ledger implements AutoCloseable {
         if (found.damage() != null) {
             throw found.damage();
         }
-        synchronized (syncLock) {
+        synchronized (followLock) {
             LedgerPoint before = head;
             LedgerPoint end = found.end();
             if (end != null && (before == null || end.blocks() > before.blocks())) {
                 pool.setLast(found.lastSegment());
-                syncedBlocks = found.durableBlocks();
+                last.followed(found.durableBlocks());
                 head = end;
             }
             return head;
@@ -547,26 +469,10 @@ public final class Ledger implements AutoCloseable {
      *     which the ledger accepts no more writes
      */
     public Map<Long, CorruptionException> eraseValues(SortedSet<Long> sequences) throws IOException {
-        checkAppendable();
+        last.checkAppendable();
         try (ValueEraser eraser = new ValueEraser(environment.fileSystem(), directory)) {
             LedgerPoint end = head;
-            return eraser.erase(sequences, end == null ? 0 : end.entries(), this::blockOfSequence, this::syncErased);
-        }
-    }
-
-    /**
-     * Uses the same lock as other syncs, because data lost in a failed sync must not count as written after the next
-     * one.
-     */
-    private void syncErased(WritableFile file) throws IOException {
-        synchronized (syncLock) {
-            checkAppendable();
-            try {
-                file.sync();
-            } catch (IOException | RuntimeException | Error e) {
-                fail(e);
-                throw e;
-            }
+            return eraser.erase(sequences, end == null ? 0 : end.entries(), this::blockOfSequence, last::syncErased);
         }
     }
 
@@ -585,27 +491,18 @@ public final class Ledger implements AutoCloseable {
      */
     @Override
     public void close() throws IOException {
-        if (closed) {
+        if (last.isClosed()) {
             return;
         }
         try {
             LedgerPoint end = head;
-            if (!options.readOnly() && failure == null && end != null && !end.equals(recorded)) {
+            if (!options.readOnly() && last.failure() == null && end != null && !end.equals(recorded)) {
                 recordHead();
                 tree().record(end);
             }
-            cutAhead();
+            last.cutAhead();
         } finally {
             abandon();
-        }
-    }
-
-    private void cutAhead() throws IOException {
-        synchronized (syncLock) {
-            SegmentWriter current = writer;
-            if (current != null && failure == null) {
-                current.cutAhead();
-            }
         }
     }
 
@@ -614,14 +511,7 @@ public final class Ledger implements AutoCloseable {
         LedgerTree openTree = tree;
         try (pool;
                 openTree) {
-            synchronized (syncLock) {
-                closed = true;
-                SegmentWriter current = writer;
-                writer = null;
-                if (current != null) {
-                    current.close();
-                }
-            }
+            last.close();
         }
     }
 }

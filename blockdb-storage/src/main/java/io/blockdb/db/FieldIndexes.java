@@ -22,6 +22,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
@@ -55,6 +56,9 @@ final class FieldIndexes implements AutoCloseable {
 
     /** How many go into one file. */
     private static final long MANY_MAX = 150_000;
+
+    /** How many files are written before others get their turn. */
+    private static final int FILES_OF_STEP = 3;
 
     /** With fewer entries in memory, a close flushes nothing, and the next open reads them again. */
     private static final long FLUSHED_AT_CLOSE_MIN = 10_000;
@@ -345,16 +349,38 @@ final class FieldIndexes implements AutoCloseable {
         boolean many = !options.readOnly()
                 && entries - from.entries() > MANY_MIN
                 && group.stream().allMatch(each -> each.index().isFlushed());
-        IndexedPart part = new IndexedPart(group);
-        LedgerPoint end = from;
-        do {
-            LedgerCursor blocks = engine.ledger().blocksFrom(end, engine.erasedValues());
-            end = part.read(entries - end.entries() <= BEHIND_MAX ? blocks.fewBlocks() : blocks, entries);
-        } while (many && part.entries() < MANY_MAX && end.entries() < entries && !closed);
-        part.add(end, many);
+        LedgerPoint end = many ? addFiles(group, from, entries) : addToMemtables(group, from, entries);
         if (end.entries() >= engine.published().entries() - BEHIND_MAX) {
             group.forEach(DeclaredIndex::complete);
         }
+    }
+
+    private LedgerPoint addToMemtables(List<DeclaredIndex> group, LedgerPoint from, long entries) throws IOException {
+        IndexedPart part = new IndexedPart(group);
+        LedgerCursor blocks = engine.ledger().blocksFrom(from, engine.erasedValues());
+        LedgerPoint end = part.read(entries - from.entries() <= BEHIND_MAX ? blocks.fewBlocks() : blocks, entries);
+        part.add(end, false);
+        return end;
+    }
+
+    /** Reads the entries of the next file while the previous one is sorted and written. */
+    private LedgerPoint addFiles(List<DeclaredIndex> group, LedgerPoint from, long entries) throws IOException {
+        long stop = Math.min(entries, from.entries() + FILES_OF_STEP * MANY_MAX);
+        CompletableFuture<Void> writing = CompletableFuture.allOf();
+        LedgerPoint end = from;
+        try {
+            for (int file = 0; file < FILES_OF_STEP && end.entries() < stop && !closed; file++) {
+                IndexedPart part = new IndexedPart(group);
+                do {
+                    end = part.read(engine.ledger().blocksFrom(end, engine.erasedValues()), stop);
+                } while (part.entries() < MANY_MAX && end.entries() < stop && !closed);
+                IndexedPart.join(writing);
+                writing = part.writeAsync(end);
+            }
+        } finally {
+            IndexedPart.join(writing);
+        }
+        return end;
     }
 
     /**

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Executor;
 
 /**
  * Reads a part of the ledger for some indexes. If there is much to read, a second thread takes half of the blocks.
@@ -32,6 +32,9 @@ final class IndexedPart {
 
     /** With fewer entries, a second thread is not worth its cost. */
     private static final int ENTRIES_MIN_FOR_THREAD = 2_000;
+
+    /** Not the common pool: the program's writers may fill that, and they wait for unique indexes. */
+    private static final Executor THREADS = task -> new Thread(task, "blockdb-find-part").start();
 
     private final List<DeclaredIndex> indexes;
     private final List<Half> halves = new ArrayList<>();
@@ -66,8 +69,8 @@ final class IndexedPart {
         Half second = new Half(indexes);
         halves.add(second);
         int middle = blocks.size() / 2;
-        CompletableFuture<Void> reading = CompletableFuture.runAsync(
-                () -> second.readUnchecked(blocks.subList(middle, blocks.size())), ForkJoinPool.commonPool());
+        CompletableFuture<Void> reading =
+                CompletableFuture.runAsync(() -> second.readUnchecked(blocks.subList(middle, blocks.size())), THREADS);
         try {
             first.read(blocks.subList(0, middle));
         } finally {
@@ -76,9 +79,22 @@ final class IndexedPart {
         return cursor.point();
     }
 
-    private static void join(CompletableFuture<Void> reading) throws IOException {
+    /** As {@link #add} with files, in another thread. The caller must {@link #join} it. */
+    CompletableFuture<Void> writeAsync(LedgerPoint end) {
+        return CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        add(end, true);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                },
+                THREADS);
+    }
+
+    static void join(CompletableFuture<Void> work) throws IOException {
         try {
-            reading.join();
+            work.join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof UncheckedIOException unchecked) {
                 throw unchecked.getCause();
@@ -173,7 +189,9 @@ final class IndexedPart {
             }
             byte[] key = leaf.key();
             for (Target target : wanted) {
-                for (IndexKeys.Pair pair : target.keys().of(key, sequence, value.value())) {
+                List<IndexKeys.Pair> pairs = target.keys().of(key, sequence, value.value());
+                for (int i = 0; i < pairs.size(); i++) {
+                    IndexKeys.Pair pair = pairs.get(i);
                     odd |= IndexKeys.isOdd(pair.key());
                     target.entries().add(new FieldEntry(pair.key(), sequence, pair.value()));
                 }

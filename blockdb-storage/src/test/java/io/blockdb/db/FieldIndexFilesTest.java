@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
+import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The files of indexes: after crashes, after erasures, and when they are damaged. */
@@ -186,6 +188,26 @@ class FieldIndexFilesTest {
                 assertEquals(
                         again.engine().hasErasures() ? 0 : 1, find(again, "x").count(), "step " + step);
             }
+        }
+    }
+
+    /** So many entries go into several files at once, past the memtable. */
+    @Test
+    @Tag("once")
+    void aLargeTableIsIndexedInFiles() throws IOException {
+        Environment memory = options(new MemoryFileSystem()).environment();
+        try (BlockDb db = BlockDb.open(
+                Workload.ROOT, Options.defaults().withEnvironment(memory).withDiskReserve(0))) {
+            for (int from = 0; from < 60_000; from += 1000) {
+                WriteBatch batch = new WriteBatch();
+                for (int i = from; i < from + 1000; i++) {
+                    batch.put(PEOPLE, Ask.bytes("p" + i), Ask.bytes("{\"name\":[1,2,3,4,5,6,7,\"n" + i % 100 + "\"]}"));
+                }
+                db.write(batch);
+            }
+            index(db);
+            assertEquals(600, find(db, "n7").count());
+            assertTrue(db.verify((done, total, blocks) -> {}).valid());
         }
     }
 

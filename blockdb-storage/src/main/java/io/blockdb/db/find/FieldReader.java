@@ -106,8 +106,8 @@ final class FieldReader {
                 read(json, node);
             }
         } else if (token == JsonToken.START_OBJECT) {
-            while (json.nextToken() != JsonToken.END_OBJECT) {
-                Node inside = node.inside.get(json.currentName());
+            for (String name = json.nextFieldName(); name != null; name = json.nextFieldName()) {
+                Node inside = node.inside.get(name);
                 json.nextToken();
                 if (inside == null) {
                     json.skipChildren();

@@ -42,11 +42,12 @@ public final class IndexKeys {
 
     private final SortField[] fields;
     private final FieldReader reader;
+    private final ByteWriter out = new ByteWriter(64);
 
     /** Null unless the index is unique. */
     private final @Nullable Claims claims;
 
-    /** For each field, its only value, or null. */
+    /** For each field, one of its values, or null. */
     private final byte[] @Nullable [] only;
 
     /** For each field, its values if there are several. */
@@ -104,40 +105,53 @@ public final class IndexKeys {
         if (!reader.read(json) || (only[0] == null && !odd)) {
             return List.of();
         }
+        if (several.isEmpty() && !odd) {
+            Pair single = pair(key, false);
+            if (!odd) {
+                return List.of(single);
+            }
+        }
         long count = 1;
         for (TreeSet<byte[]> values : several.values()) {
             count *= values.size();
             odd |= count > COUNT_MAX;
         }
-        List<Pair> pairs = odd ? List.of() : pairs(key);
+        List<Pair> pairs = new ArrayList<>();
+        if (!odd) {
+            combine(0, key, count > 1, pairs);
+        }
         return odd ? List.of(new Pair(new ByteWriter(9).u8(ODD).i64(sequence).toBytes(), key)) : pairs;
     }
 
-    /** A pair for every combination of the fields' values. */
-    private List<Pair> pairs(byte[] key) {
-        List<byte[]> beginnings = List.of(new byte[] {USUAL});
-        boolean missing = false;
-        for (int i = 0; i < only.length; i++) {
-            byte[] one = only[i] == null ? fields[i].directed(ABSENT) : only[i];
-            missing |= only[i] == null;
-            TreeSet<byte[]> values = several.get(i);
-            List<byte[]> longer = new ArrayList<>(values == null ? 1 : beginnings.size() * values.size());
-            for (byte[] before : beginnings) {
-                for (byte[] value : values == null ? List.of(one) : values) {
-                    longer.add(joined(before, value));
-                }
+    /** Adds a pair for every combination of the values of this field and the later ones. */
+    private void combine(int field, byte[] key, boolean oneOfSeveral, List<Pair> pairs) {
+        TreeSet<byte[]> values = several.get(field);
+        if (field == only.length) {
+            pairs.add(pair(key, oneOfSeveral));
+        } else if (values == null) {
+            combine(field + 1, key, oneOfSeveral, pairs);
+        } else {
+            for (byte[] value : values) {
+                only[field] = value;
+                combine(field + 1, key, oneOfSeveral, pairs);
             }
-            beginnings = longer;
         }
-        List<Pair> pairs = new ArrayList<>(beginnings.size());
-        for (byte[] beginning : beginnings) {
-            odd |= beginning.length > LENGTH_MAX || beginning.length + key.length > KEY_LENGTH_MAX;
-            int marks = (beginnings.size() > 1 ? SEVERAL : 0) | (missing ? INCOMPLETE : 0);
-            pairs.add(new Pair(
-                    joined(beginning, key),
-                    new byte[] {(byte) (beginning.length >> Byte.SIZE), (byte) beginning.length, (byte) marks}));
+    }
+
+    /** The pair for the values in {@link #only}. */
+    private Pair pair(byte[] key, boolean oneOfSeveral) {
+        int marks = oneOfSeveral ? SEVERAL : 0;
+        out.clear();
+        out.u8(USUAL);
+        for (int i = 0; i < only.length; i++) {
+            byte[] value = only[i];
+            marks |= value == null ? INCOMPLETE : 0;
+            out.bytes(value == null ? fields[i].directed(ABSENT) : value);
         }
-        return pairs;
+        int length = out.size();
+        odd |= length > LENGTH_MAX || length + key.length > KEY_LENGTH_MAX;
+        return new Pair(
+                out.bytes(key).toBytes(), new byte[] {(byte) (length >> Byte.SIZE), (byte) length, (byte) marks});
     }
 
     static byte[] joined(byte[] a, byte[] b) {

@@ -52,8 +52,31 @@ final class Ordered {
         if (value == 0 || value == Long.MIN_VALUE) {
             return number(BigDecimal.valueOf(value));
         }
-        String digits = Long.toString(Math.abs(value));
-        return number(value < 0, digits, digits.length());
+        long rest = Math.abs(value);
+        int exponent = 0;
+        for (long left = rest; left > 0; left /= 10) {
+            exponent++;
+        }
+        int digits = exponent;
+        for (; rest % 10 == 0; rest /= 10) {
+            digits--;
+        }
+        byte[] bytes = new byte[4 + (digits + 1) / 2];
+        bytes[0] = NUMBER;
+        bytes[1] = (byte) (value < 0 ? NEGATIVE : POSITIVE);
+        bytes[2] = (byte) (0x80 + exponent);
+        int at = bytes.length - 2;
+        if (digits % 2 == 1) {
+            bytes[at--] = (byte) (rest % 10 * 10 + 1);
+            rest /= 10;
+        }
+        for (; rest > 0; rest /= 100) {
+            bytes[at--] = (byte) (rest % 100 + 1);
+        }
+        if (value < 0) {
+            invert(bytes, 2);
+        }
+        return bytes;
     }
 
     static byte[] number(BigDecimal value) {

@@ -1,5 +1,6 @@
 package io.blockdb.db.find;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -21,6 +22,15 @@ class OrderedTest {
         BigInteger digits = new BigInteger(1 + random.nextInt(random.nextBoolean() ? 8 : 120), random);
         int scale = random.nextInt(10) == 0 ? random.nextInt() : random.nextInt(12) - 6;
         return new BigDecimal(random.nextBoolean() ? digits : digits.negate(), scale);
+    }
+
+    @Test
+    void aLongIsEncodedLikeItsDecimal() {
+        Random numbers = Seed.random();
+        for (int i = 0; i < 10_000; i++) {
+            long value = numbers.nextLong() >> numbers.nextInt(Long.SIZE);
+            assertArrayEquals(Ordered.number(BigDecimal.valueOf(value)), Ordered.number(value), "of " + value);
+        }
     }
 
     @Test

@@ -18,7 +18,6 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -57,6 +56,12 @@ final class FindWorker implements Callable<Integer> {
 
     @Option(names = "--reads", defaultValue = "50000", description = "Searches of each kind.")
     private int reads;
+
+    @Option(
+            names = "--loaded",
+            defaultValue = "1000",
+            description = "Records that are inserted before the indexes exist, without being measured.")
+    private int loaded;
 
     /** Does the same in both databases. */
     private interface Side extends AutoCloseable {
@@ -111,14 +116,20 @@ final class FindWorker implements Callable<Integer> {
         try (Side blockdb = new BlockDbSide(directory.resolve("blockdb"));
                 Side sqlite = new SqliteSide(directory.resolve("sqlite.db"))) {
             List<Side> sides = List.of(blockdb, sqlite);
+            int part = Math.max(1, entries / 10 / batch) * batch;
+            for (int from = 0; from < loaded; from += part) {
+                String[] records = records(from, Math.min(loaded, from + part));
+                for (Side side : sides) {
+                    side.insert(from, records);
+                }
+            }
             for (Side side : sides) {
-                side.insert(0, records(0, batch));
                 side.index("by_customer");
                 side.index("by_total");
             }
-            int part = (entries / 10 / batch) * batch;
+
             long[] inserting = new long[2];
-            for (int from = batch; from < entries; from += part) {
+            for (int from = loaded; from < entries; from += part) {
                 String[] records = records(from, Math.min(entries, from + part));
                 for (int i = 0; i < 2; i++) {
                     long begun = System.nanoTime();
@@ -126,7 +137,7 @@ final class FindWorker implements Callable<Integer> {
                     inserting[i] += System.nanoTime() - begun;
                 }
             }
-            print("records inserted with two indexes, in synced batches of " + batch, entries - batch, inserting);
+            print("records inserted with two indexes, in synced batches of " + batch, entries - loaded, inserting);
             print(
                     "searches for the invoices of a customer",
                     reads,
@@ -320,15 +331,15 @@ final class FindWorker implements Callable<Integer> {
         }
 
         private static int read(PreparedStatement select, int value) throws SQLException {
-            List<byte[]> found = new ArrayList<>();
+            int found = 0;
             select.setInt(1, value);
             try (ResultSet rows = select.executeQuery()) {
                 while (rows.next()) {
                     Sink.take(rows.getBytes(1), rows.getBytes(2));
-                    found.add(rows.getBytes(1));
+                    found++;
                 }
             }
-            return found.size();
+            return found;
         }
 
         @Override

@@ -9,6 +9,7 @@ import io.blockdb.cli.database.Place;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.BlockInfo;
 import io.blockdb.db.Cursor;
+import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
@@ -107,8 +108,8 @@ final class EmbeddedMoment implements Moment {
     }
 
     @Override
-    public long count(Query query, Runnable goingOn) throws IOException {
-        return snapshot.search(query.counting(), goingOn).count();
+    public Hits count(Query query, Runnable goingOn) throws IOException {
+        return snapshot.search(query.counting(), goingOn);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.blockdb.cli.database.FoundEntries;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import java.io.IOException;
@@ -109,12 +110,13 @@ final class FindCommand extends BaseCommand {
     }
 
     private int count(Query query, OutputFormat format) throws IOException {
-        long entries = database().reading(db -> {
-            long found = At.of(db, at).count(query, session().cancellation()::check);
-            noteIfNone(db, query, found);
+        Hits counted = database().reading(db -> {
+            Hits found = At.of(db, at).count(query, session().cancellation()::check);
+            noteIfNone(db, query, found.count());
             return found;
         });
-        ScanCommand.printCount(out(), session(), format, query.table(), entries);
+        ScanCommand.printCount(out(), session(), format, query.table(), counted.count());
+        noteHow(counted.index(), counted.examined());
         return ExitCode.DONE;
     }
 
@@ -123,7 +125,8 @@ final class FindCommand extends BaseCommand {
         Query page = query.limit((int) Math.min(Query.LIMIT_MAX, most == Long.MAX_VALUE ? most : most + 1));
         long written = 0;
         boolean more;
-        String how;
+        String index;
+        long examined;
         try (FoundEntries found = At.of(db, at).search(page, keysOnly, session().cancellation()::check);
                 Rows rows = Rows.of(format, session(), keysOnly ? ScanCommand.KEYS : ScanCommand.COLUMNS)) {
             more = found.next();
@@ -137,20 +140,25 @@ final class FindCommand extends BaseCommand {
                 written++;
                 more = found.next();
             }
-            String index = found.index();
-            how = (index == null ? "no index was used" : "index " + index + " was used") + ", and "
-                    + Counts.format(found.examined(), "entry") + " read";
+            index = found.index();
+            examined = found.examined();
         }
         noteIfNone(db, query, written);
-        if (session().streams().errIsTerminal()) {
-            out().flush();
-            messages().note(how);
-        }
+        noteHow(index, examined);
         if (more && limit == null) {
             out().flush();
             messages().note("there are more rows; --limit 0 shows all of them");
         }
         return ExitCode.DONE;
+    }
+
+    private void noteHow(@Nullable String index, long examined) throws IOException {
+        if (session().streams().errIsTerminal()) {
+            out().flush();
+            messages()
+                    .note((index == null ? "no index was used" : "index " + index + " was used") + ", and "
+                            + Counts.format(examined, "entry") + " read");
+        }
     }
 
     private void noteIfNone(Database db, Query query, long found) throws IOException {

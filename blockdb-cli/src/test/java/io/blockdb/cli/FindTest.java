@@ -74,6 +74,9 @@ final class FindTest {
         assertEquals(
                 "Note: no index was used, and 30 entries read\n",
                 cli.run(arguments()).err());
+        assertEquals(
+                "Note: index by_customer was used, and 10 entries read\n",
+                cli.run(arguments("--where", "customer = 1", "--count")).err());
         cli.terminals("");
         assertEquals("i28 i25 i22", keys("--where", "customer = 1", "--order", "total:desc", "--limit", "3"));
         cli.run("index", "delete", "invoices", "by_customer").done();

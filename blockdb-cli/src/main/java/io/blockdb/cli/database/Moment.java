@@ -1,6 +1,7 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
@@ -67,7 +68,7 @@ public interface Moment {
     FoundEntries search(Query query, boolean keysOnly, Runnable goingOn) throws IOException;
 
     /** Searches by content, and only counts the entries. */
-    long count(Query query, Runnable goingOn) throws IOException;
+    Hits count(Query query, Runnable goingOn) throws IOException;
 
     /** The tables, sorted by name. */
     List<TableInfo> tables() throws IOException;

@@ -1,6 +1,7 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
@@ -95,7 +96,7 @@ final class TransactionMoment implements Moment {
     }
 
     @Override
-    public long count(Query query, Runnable goingOn) throws IOException {
+    public Hits count(Query query, Runnable goingOn) throws IOException {
         throw searchRefused();
     }
 

@@ -7,6 +7,7 @@ import io.blockdb.cli.database.FoundEntries;
 import io.blockdb.cli.database.Moment;
 import io.blockdb.cli.database.Place;
 import io.blockdb.cli.remote.Refusal.AbsentException;
+import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
@@ -226,9 +227,14 @@ final class RemoteMoment implements Moment {
     }
 
     @Override
-    public long count(Query query, Runnable goingOn) throws IOException {
-        return database.fields(call(query).with("count", "true").with("at", at()))
-                .number("count");
+    public Hits count(Query query, Runnable goingOn) throws IOException {
+        Fields answer = database.fields(call(query).with("count", "true").with("at", at()));
+        return new Hits(
+                List.of(),
+                answer.number("count"),
+                true,
+                answer.number("examined"),
+                answer.has("index") ? answer.text("index") : null);
     }
 
     /** The server counts for a while, and then returns a cursor to continue with. */

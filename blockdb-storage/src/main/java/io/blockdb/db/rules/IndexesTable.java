@@ -144,7 +144,7 @@ public final class IndexesTable extends SystemTable {
                     Reason.NO_SUCH_TABLE,
                     create.table().isSystem()
                             ? "table '" + create.table() + "' is BlockDB's own"
-                            : "there is no table '" + create.table() + "'");
+                            : "there is no table '" + create.table() + "'; create it first");
         }
         if (create.unique() && question.hasEntries(create.table())) {
             throw question.refuse(

@@ -74,12 +74,24 @@ final class FindTest {
         assertEquals(
                 "Note: no index was used, and 30 entries read\n",
                 cli.run(arguments()).err());
+        assertEquals(
+                "Note: index by_customer was used, and 10 entries read\n",
+                cli.run(arguments("--where", "customer = 1", "--count")).err());
         cli.terminals("");
         assertEquals("i28 i25 i22", keys("--where", "customer = 1", "--order", "total:desc", "--limit", "3"));
         cli.run("index", "delete", "invoices", "by_customer").done();
         assertEquals("", cli.run("index", "list").done());
         cli.run("index", "delete", "invoices", "by_customer")
                 .failed(1, "Error: table 'invoices' has no index 'by_customer'");
+    }
+
+    @Test
+    void aUniqueIndexRefusesASecondKey() {
+        cli.run("index", "create", "default", "by_n", "--field", "n", "--unique")
+                .done();
+        assertTrue(cli.run("index", "list").done().contains("\"unique\":true"));
+        cli.run("put", "a", "{\"n\":1}").done();
+        assertTrue(cli.run("put", "b", "{\"n\":1}").err().contains("unique index 'by_n' of table 'default' forbids"));
     }
 
     @Test

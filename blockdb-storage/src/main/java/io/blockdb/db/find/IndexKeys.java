@@ -42,8 +42,12 @@ public final class IndexKeys {
 
     private final SortField[] fields;
     private final FieldReader reader;
+    private final ByteWriter out = new ByteWriter(64);
 
-    /** For each field, its only value, or null. */
+    /** Null unless the index is unique. */
+    private final @Nullable Claims claims;
+
+    /** For each field, one of its values, or null. */
     private final byte[] @Nullable [] only;
 
     /** For each field, its values if there are several. */
@@ -54,7 +58,9 @@ public final class IndexKeys {
     /** A key and a value of the index. */
     public record Pair(byte[] key, byte[] value) {}
 
-    public IndexKeys(List<SortField> fields) {
+    /** @param unique whether the keys include the {@link Claims} */
+    public IndexKeys(List<SortField> fields, boolean unique) {
+        this.claims = unique ? new Claims(fields) : null;
         this.fields = fields.toArray(new SortField[0]);
         this.only = new byte[fields.size()][];
         this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take);
@@ -82,49 +88,73 @@ public final class IndexKeys {
 
     /** What the index has for an entry, without duplicates and in order. */
     public List<Pair> of(byte[] key, long sequence, byte[] json) {
+        List<Pair> pairs = searched(key, sequence, json);
+        List<byte[]> claimed = claims == null ? null : claims.of(json);
+        if (claimed == null) {
+            return pairs;
+        }
+        List<Pair> all = new ArrayList<>(pairs);
+        claimed.forEach(claim -> all.add(new Pair(claim, key)));
+        return all;
+    }
+
+    private List<Pair> searched(byte[] key, long sequence, byte[] json) {
         Arrays.fill(only, null);
         several.clear();
         odd = false;
         if (!reader.read(json) || (only[0] == null && !odd)) {
             return List.of();
         }
+        if (several.isEmpty() && !odd) {
+            Pair single = pair(key, false);
+            if (!odd) {
+                return List.of(single);
+            }
+        }
         long count = 1;
         for (TreeSet<byte[]> values : several.values()) {
             count *= values.size();
             odd |= count > COUNT_MAX;
         }
-        List<Pair> pairs = odd ? List.of() : pairs(key);
+        List<Pair> pairs = new ArrayList<>();
+        if (!odd) {
+            combine(0, key, count > 1, pairs);
+        }
         return odd ? List.of(new Pair(new ByteWriter(9).u8(ODD).i64(sequence).toBytes(), key)) : pairs;
     }
 
-    /** A pair for every combination of the fields' values. */
-    private List<Pair> pairs(byte[] key) {
-        List<byte[]> beginnings = List.of(new byte[] {USUAL});
-        boolean missing = false;
-        for (int i = 0; i < only.length; i++) {
-            byte[] one = only[i] == null ? fields[i].directed(ABSENT) : only[i];
-            missing |= only[i] == null;
-            TreeSet<byte[]> values = several.get(i);
-            List<byte[]> longer = new ArrayList<>(values == null ? 1 : beginnings.size() * values.size());
-            for (byte[] before : beginnings) {
-                for (byte[] value : values == null ? List.of(one) : values) {
-                    longer.add(joined(before, value));
-                }
+    /** Adds a pair for every combination of the values of this field and the later ones. */
+    private void combine(int field, byte[] key, boolean oneOfSeveral, List<Pair> pairs) {
+        TreeSet<byte[]> values = several.get(field);
+        if (field == only.length) {
+            pairs.add(pair(key, oneOfSeveral));
+        } else if (values == null) {
+            combine(field + 1, key, oneOfSeveral, pairs);
+        } else {
+            for (byte[] value : values) {
+                only[field] = value;
+                combine(field + 1, key, oneOfSeveral, pairs);
             }
-            beginnings = longer;
         }
-        List<Pair> pairs = new ArrayList<>(beginnings.size());
-        for (byte[] beginning : beginnings) {
-            odd |= beginning.length > LENGTH_MAX || beginning.length + key.length > KEY_LENGTH_MAX;
-            int marks = (beginnings.size() > 1 ? SEVERAL : 0) | (missing ? INCOMPLETE : 0);
-            pairs.add(new Pair(
-                    joined(beginning, key),
-                    new byte[] {(byte) (beginning.length >> Byte.SIZE), (byte) beginning.length, (byte) marks}));
-        }
-        return pairs;
     }
 
-    private static byte[] joined(byte[] a, byte[] b) {
+    /** The pair for the values in {@link #only}. */
+    private Pair pair(byte[] key, boolean oneOfSeveral) {
+        int marks = oneOfSeveral ? SEVERAL : 0;
+        out.clear();
+        out.u8(USUAL);
+        for (int i = 0; i < only.length; i++) {
+            byte[] value = only[i];
+            marks |= value == null ? INCOMPLETE : 0;
+            out.bytes(value == null ? fields[i].directed(ABSENT) : value);
+        }
+        int length = out.size();
+        odd |= length > LENGTH_MAX || length + key.length > KEY_LENGTH_MAX;
+        return new Pair(
+                out.bytes(key).toBytes(), new byte[] {(byte) (length >> Byte.SIZE), (byte) length, (byte) marks});
+    }
+
+    static byte[] joined(byte[] a, byte[] b) {
         byte[] both = Arrays.copyOf(a, a.length + b.length);
         System.arraycopy(b, 0, both, a.length, b.length);
         return both;

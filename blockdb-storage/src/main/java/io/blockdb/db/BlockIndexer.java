@@ -1,6 +1,5 @@
 package io.blockdb.db;
 
-import io.blockdb.base.TableName;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.rules.VerifiedBlock;
 import io.blockdb.ledger.BlockEntry;
@@ -26,9 +25,7 @@ final class BlockIndexer {
     /** Adds the entries of a block that this engine made. */
     void add(List<Planned> planned, Ledger.Appended appended, List<BlockEntry> entries) {
         long first = appended.header().firstSequence();
-        TableName table = planned.get(0).table();
-        for (int i : index.insertionOrder(
-                table, planned.size(), number -> planned.get(number).key())) {
+        for (int i = 0; i < planned.size(); i++) {
             Planned entry = planned.get(i);
             index.insert(
                     entry.table(),
@@ -56,9 +53,7 @@ final class BlockIndexer {
                 index.erasures().lacks(block.header().firstSequence() + i);
             }
         }
-        TableName table = block.leaf(0).table();
-        for (int i : index.insertionOrder(
-                table, entries, number -> block.leaf(number).key())) {
+        for (int i = 0; i < entries; i++) {
             EntryLeaf leaf = block.leaf(i);
             StoredValue value = block.entries().get(i).value();
             byte[] key = leaf.key();

@@ -18,8 +18,8 @@ import java.util.concurrent.BlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the blocks that the index lacks, in parts whose entries are inserted in key order. A skip list accepts
- * neighbouring keys many times faster than entries in ledger order. If there is much to read, a separate thread reads
+ * Reads the blocks that the index lacks, in parts whose entries are inserted in key order. A memtable accepts
+ * neighbouring keys faster than entries in ledger order. If there is much to read, a separate thread reads
  * and checks the next part while the current one is inserted.
  *
  * <p>A part consists of whole blocks in ledger order. {@link #next} throws a read failure after it has returned all

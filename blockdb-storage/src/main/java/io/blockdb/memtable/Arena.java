@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * guarantee for words in a {@code byte[]}; and {@code byte[]} for values, which readers access in place.
  *
  * <p>A node's name is an int, {@code slab << 15 | word}, so an arena has at most 2^17 node slabs of 256 KiB, which is
- * 32 GiB. A value's name is a long, {@code slab << 32 | byte}. Slabs start with 4 KiB and double up to 256 KiB. So a
+ * 32 GiB. A value's name has 48 bits, {@code slab << 20 | byte}. Slabs start with 4 KiB and double up to 256 KiB. So a
  * small memtable takes little memory, and no slab is a humongous object for the G1 collector (half a region, at least
  * 512 KiB), which would take whole regions. Only a value above 64 KiB gets its own slab, with exactly its size.
  *
@@ -20,6 +20,7 @@ final class Arena {
     private static final int WORD_BITS = 15;
     private static final int WORD_MASK = (1 << WORD_BITS) - 1;
     private static final int MAX_SLABS = 1 << (Integer.SIZE - WORD_BITS);
+    private static final int OFFSET_BITS = 20;
     private static final int FIRST_SLAB_BYTES = 4096;
     /** The size at which slabs stop growing, in bytes. */
     static final int MAX_SLAB_BYTES = Long.BYTES << WORD_BITS;
@@ -60,19 +61,17 @@ final class Arena {
     }
 
     /**
-     * Allocates contiguous zeroed words: {@code before} words before the word with the returned name, and {@code after}
-     * words from it on. The name is never 0 if {@code before} is positive.
+     * Allocates contiguous zeroed words, at least one. Returns the name of the first, which is never 0.
      *
      * @throws IllegalArgumentException if they do not fit into a slab
      * @throws IllegalStateException if all names are used
      */
-    int takeWords(int before, int after) {
-        int words = before + after;
+    int takeWords(int words) {
         int slab = nodeSlabCount - 1;
         if (words > nodeSlabs[slab].length - nodeWordsTaken) {
             slab = addNodeSlab(words);
         }
-        int at = nodeWordsTaken + before;
+        int at = nodeWordsTaken;
         nodeWordsTaken += words;
         return (slab << WORD_BITS) | at;
     }
@@ -110,7 +109,7 @@ final class Arena {
         if (length > MAX_SHARED_VALUE) {
             int own = addValueSlab(length);
             System.arraycopy(value, offset, valueSlabs[own], 0, length);
-            return (long) own << Integer.SIZE;
+            return (long) own << OFFSET_BITS;
         }
         byte[] slab = valueSlabs[sharedValueSlab];
         if (length > slab.length - sharedValueBytesTaken) {
@@ -121,7 +120,7 @@ final class Arena {
         int at = sharedValueBytesTaken;
         System.arraycopy(value, offset, slab, at, length);
         sharedValueBytesTaken = at + length;
-        return ((long) sharedValueSlab << Integer.SIZE) | at;
+        return ((long) sharedValueSlab << OFFSET_BITS) | at;
     }
 
     private int addValueSlab(int bytes) {
@@ -136,12 +135,12 @@ final class Arena {
 
     /** The array that holds {@code value}; call this after the acquire that led to the value's name. */
     byte[] arrayOf(long value) {
-        return valueSlabs[(int) (value >>> Integer.SIZE)];
+        return valueSlabs[(int) (value >>> OFFSET_BITS)];
     }
 
     /** Offset of {@code value} in its array. */
     static int offsetOf(long value) {
-        return (int) value;
+        return (int) value & ((1 << OFFSET_BITS) - 1);
     }
 
     private static int nextSize(int bytes) {

@@ -4,7 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Finds the newest entry of a key by its hash. This takes one or two cache misses, while the skiplist takes a dozen.
+ * Finds the newest entry of a key by its hash. This takes one or two cache misses, while the tree takes several.
  * For an absent key, which every write to a write-once table looks up, it is usually one.
  *
  * <p>Extendible hashing (Fagin, Nievergelt, Pippenger and Strong, 1979): the top bits of the hash select a bucket from
@@ -15,8 +15,7 @@ import java.lang.invoke.VarHandle;
  *   a slot:   hash, 32 bits | name of the node, 32 bits; 0 where it is free
  * </pre>
  *
- * <p>Measured with 400,000 entries of 117 bytes: a get takes 150 to 190 ns instead of 700, a get of a key that is not there 35 ns
- * instead of up to 650. An insert takes 50 ns more, and an entry 18 bytes more.
+ * <p>It takes about 18 bytes for each key.
  *
  * <p>Threading: one writer; any number of readers, without locks. A slot is published after its node is complete, and a
  * bucket after its content was copied. A bucket that was split is never written again, so a reader that still uses it
@@ -32,7 +31,7 @@ final class KeyTable {
     /** Maximum number of hash bits that select a bucket. The others select a slot. */
     private static final int MAX_DEPTH = Integer.SIZE - 10;
 
-    private final SkipList list;
+    private final EntryList list;
     private final Arena arena;
 
     /** Replaced when it doubles. Its length is a power of two. Elements change only when buckets are split or grow. */
@@ -52,7 +51,7 @@ final class KeyTable {
     }
 
     /** @param arena accounts for the memory of this table */
-    KeyTable(SkipList list, Arena arena) {
+    KeyTable(EntryList list, Arena arena) {
         this.list = list;
         this.arena = arena;
         this.directory = new Bucket[] {new Bucket(FIRST_SLOTS, 0)};
@@ -70,14 +69,14 @@ final class KeyTable {
         return (int) (hash * 0xd6e8feb86659fd93L >>> 32);
     }
 
-    /** The node of a key with the highest sequence number, or {@link SkipList#NONE}. Any thread may call this. */
+    /** The node of a key with the highest sequence number, or {@link EntryList#NONE}. Any thread may call this. */
     int newest(int hash, byte[] key, int offset, int length) {
         long[] slots = bucket(directory, hash).slots;
         int mask = slots.length - 1;
         for (int at = hash & mask; ; at = (at + 1) & mask) {
             long slot = (long) SLOTS.getAcquire(slots, at);
             if (slot == 0) {
-                return SkipList.NONE;
+                return EntryList.NONE;
             }
             if ((int) (slot >>> Integer.SIZE) == hash && list.hasKey((int) slot, key, offset, length)) {
                 return (int) slot;

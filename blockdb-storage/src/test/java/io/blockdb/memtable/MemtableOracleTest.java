@@ -79,19 +79,18 @@ class MemtableOracleTest {
     }
 
     @Test
-    void keysWithTheExpectedPrefix() throws IOException {
+    void enoughKeysToSplitInnerNodes() throws IOException {
+        beginning = letters(new byte[0]);
+        run(new byte[] {0, 'a', -1}, 40_000);
+    }
+
+    @Test
+    void keysWithACommonPrefix() throws IOException {
         for (byte[] alphabet : List.of(new byte[] {0, -1}, new byte[] {0}, new byte[0], new byte[] {'a', 0x7f, -128})) {
             oracle.clear();
             walkers.clear();
             beginning = letters(alphabet);
-            Memtable before = new Memtable();
-            for (int i = 0; i < 10; i++) {
-                for (TableName table : tables.subList(1, 3)) {
-                    byte[] key = Arrays.copyOf(beginning, beginning.length + random.nextInt(3));
-                    before.insert(table, key, 0, key.length, i, key, 0, key.length);
-                }
-            }
-            memtable = before.next();
+            memtable = new Memtable();
             run(alphabet, 2_000);
         }
     }

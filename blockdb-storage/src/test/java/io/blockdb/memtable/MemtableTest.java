@@ -71,22 +71,6 @@ class MemtableTest {
     }
 
     @Test
-    void entriesOfABlockAreInsertedInTheOrderOfTheirKeys() {
-        Memtable memtable = new Memtable();
-        assertArrayEquals(new int[] {2, 0, 1}, insertionOrder(memtable, "wren", "wryneck", "dove"));
-        // Longer common prefixes are learnt from the previous memtable.
-        insert(memtable, TABLE, "bird:1".getBytes(UTF_8), 1, new byte[0]);
-        insert(memtable, TABLE, "bird:2".getBytes(UTF_8), 2, new byte[0]);
-        memtable = memtable.next();
-        insert(memtable, TABLE, "bird:5".getBytes(UTF_8), 3, new byte[0]);
-        assertArrayEquals(new int[] {1, 2, 0}, insertionOrder(memtable, "bird:9", "ant", "bird:3"));
-    }
-
-    private static int[] insertionOrder(Memtable memtable, String... keys) {
-        return memtable.insertionOrder(TABLE, keys.length, i -> keys[i].getBytes(UTF_8));
-    }
-
-    @Test
     void newestEntryUpToASequenceIsFound() {
         Memtable memtable = new Memtable();
         insert(memtable, TABLE, KEY, 10, "ten".getBytes(UTF_8));

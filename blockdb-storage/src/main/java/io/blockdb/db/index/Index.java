@@ -28,7 +28,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -149,11 +148,6 @@ public final class Index implements AutoCloseable {
         }
     }
 
-    /** The order in which inserts take the least time: see {@link Memtable#insertionOrder}. */
-    public int[] insertionOrder(TableName table, int entries, IntFunction<byte[]> keys) {
-        return state.active().insertionOrder(table, entries, keys);
-    }
-
     /** Inserts an entry. Only reads that include its sequence see it. */
     public void insert(
             TableName table,
@@ -206,7 +200,7 @@ public final class Index implements AutoCloseable {
             List<IndexState.Frozen> frozen = new ArrayList<>(before.frozen().size() + 1);
             frozen.add(new IndexState.Frozen(before.active(), head));
             frozen.addAll(before.frozen());
-            state = new IndexState(before.active().next(), List.copyOf(frozen), before.tables());
+            state = new IndexState(new Memtable(), List.copyOf(frozen), before.tables());
             wakeMaintenance.run();
         }
     }

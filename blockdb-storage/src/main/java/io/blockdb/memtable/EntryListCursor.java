@@ -10,49 +10,49 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time; the memtable's writer may write at the same time.
  */
-final class SkipListCursor implements EntryCursor {
+final class EntryListCursor implements EntryCursor {
     private final Memtable memtable;
     private final TableName table;
     /** Null until the memtable has an entry of the table. */
-    private @Nullable SkipList list;
+    private @Nullable EntryList list;
 
-    private int node = SkipList.NONE;
+    private int node = EntryList.NONE;
     private byte[] key = new byte[32];
     /** The node whose key is in {@link #key}. */
-    private int copied = SkipList.NONE;
+    private int copied = EntryList.NONE;
 
-    SkipListCursor(Memtable memtable, TableName table) {
+    EntryListCursor(Memtable memtable, TableName table) {
         this.memtable = memtable;
         this.table = table;
     }
 
     @Override
     public boolean valid() {
-        return node != SkipList.NONE;
+        return node != EntryList.NONE;
     }
 
     @Override
     public boolean first() {
-        SkipList found = list();
-        return moveTo(found == null ? SkipList.NONE : found.first());
+        EntryList found = list();
+        return moveTo(found == null ? EntryList.NONE : found.first());
     }
 
     @Override
     public boolean last() {
-        SkipList found = list();
-        return moveTo(found == null ? SkipList.NONE : found.last());
+        EntryList found = list();
+        return moveTo(found == null ? EntryList.NONE : found.last());
     }
 
     @Override
     public boolean seek(byte[] target, long sequence) {
-        SkipList found = list();
-        return moveTo(found == null ? SkipList.NONE : found.atOrAfter(target, target.length, sequence));
+        EntryList found = list();
+        return moveTo(found == null ? EntryList.NONE : found.atOrAfter(target, target.length, sequence));
     }
 
     @Override
     public boolean seekBefore(byte[] target, long sequence) {
-        SkipList found = list();
-        return moveTo(found == null ? SkipList.NONE : found.before(target, target.length, sequence));
+        EntryList found = list();
+        return moveTo(found == null ? EntryList.NONE : found.before(target, target.length, sequence));
     }
 
     @Override
@@ -62,18 +62,18 @@ final class SkipListCursor implements EntryCursor {
 
     @Override
     public boolean previous() {
-        SkipList current = current();
+        EntryList current = current();
         return moveTo(current.before(keyArray(), current.keyLength(node), current.sequence(node)));
     }
 
     private boolean moveTo(int target) {
         node = target;
-        return target != SkipList.NONE;
+        return target != EntryList.NONE;
     }
 
     @Override
     public byte[] keyArray() {
-        SkipList current = current();
+        EntryList current = current();
         if (copied != node) {
             int room = KeyWords.count(current.keyLength(node)) << 3;
             if (room > key.length) {
@@ -118,19 +118,19 @@ final class SkipListCursor implements EntryCursor {
     /** Leaves the cursor at no entry. It has no resources to release. */
     @Override
     public void close() {
-        node = SkipList.NONE;
+        node = EntryList.NONE;
     }
 
-    private @Nullable SkipList list() {
+    private @Nullable EntryList list() {
         if (list == null) {
             list = memtable.list(table);
         }
         return list;
     }
 
-    private SkipList current() {
-        SkipList found = list;
-        if (found == null || node == SkipList.NONE) {
+    private EntryList current() {
+        EntryList found = list;
+        if (found == null || node == EntryList.NONE) {
             throw new IllegalStateException("the cursor is at no entry");
         }
         return found;

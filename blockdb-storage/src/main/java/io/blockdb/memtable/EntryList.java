@@ -1,0 +1,267 @@
+package io.blockdb.memtable;
+
+import io.blockdb.base.IndexHit;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries of one table, sorted by ascending key and descending sequence. Entries are never removed or changed. A
+ * {@link KeyTable} finds the newest entry of a key, and a {@link SearchTree} the place of any key.
+ *
+ * <p>A node is a sequence of words in the arena. Its name is the name of its word 0:
+ *
+ * <pre>
+ *   0      first word of the key (KeyWords)
+ *   1      length of the value, 32 bits | name of the next node, 32 bits; 0 at the end
+ *   2      sequence
+ *   3      name of the value (Arena), 48 bits | length of the key, 16 bits
+ *   4 ..   the other words of the key
+ * </pre>
+ *
+ * <p>Threading: one writer; any number of readers, without locks. A node is complete before the link to it is published
+ * with a release. Readers acquire each link that they follow. There are no links to previous nodes, because two links
+ * cannot be changed atomically, and only {@code previous} would be faster.
+ */
+final class EntryList {
+    /** No node. */
+    static final int NONE = 0;
+
+    private static final VarHandle WORDS = MethodHandles.arrayElementVarHandle(long[].class);
+
+    private static final int LINK = 1;
+    private static final int SEQUENCE = 2;
+    private static final int VALUE = 3;
+    private static final int KEY_REST = 4;
+
+    private final Arena arena;
+    private final SearchTree tree;
+    private final KeyTable newest;
+    /** The node before all entries. It has a link and no content. */
+    private final int head;
+
+    private final AtomicInteger last = new AtomicInteger(NONE);
+
+    EntryList(Arena arena) {
+        this.arena = arena;
+        this.tree = new SearchTree(this, arena);
+        this.newest = new KeyTable(this, arena);
+        this.head = arena.takeWords(LINK + 1);
+    }
+
+    /** Inserts an entry. Only the writer may call this. The pair (key, sequence) must be new. */
+    void insert(
+            byte[] key, int keyOffset, int keyLength, long sequence, byte[] value, int valueOffset, int valueLength) {
+
+        assert isAbsent(key, keyOffset, keyLength, sequence) : "sequence " + sequence + " inserted twice";
+
+        int keyWords = KeyWords.count(keyLength);
+        long stored = arena.takeValue(value, valueOffset, valueLength);
+        int node = arena.takeWords(KEY_REST + keyWords - 1);
+        long[] slab = arena.slabOf(node);
+        int at = Arena.indexOf(node);
+        slab[at] = KeyWords.word(key, keyOffset, keyLength, 0);
+        slab[at + LINK] = (long) valueLength << Integer.SIZE;
+        slab[at + SEQUENCE] = sequence;
+        slab[at + VALUE] = (stored << Character.SIZE) | keyLength;
+        for (int i = 1; i < keyWords; i++) {
+            slab[at + KEY_REST - 1 + i] = KeyWords.word(key, keyOffset, keyLength, i);
+        }
+
+        tree.insert(node, key, keyOffset, keyLength, sequence);
+        newest.put(KeyTable.hash(key, keyOffset, keyLength), key, keyOffset, keyLength, node);
+    }
+
+    /** Publishes a node between two neighbours. Each of them may be {@link #NONE}. Only the writer may call this. */
+    void link(int previous, int node, int next) {
+        int before = previous == NONE ? head : previous;
+        assert next(before) == next : "the tree and the list differ";
+        setNext(node, next);
+        setNext(before, node);
+        if (next == NONE) {
+            last.setRelease(node);
+        }
+    }
+
+    private void setNext(int node, int next) {
+        long[] slab = arena.slabOf(node);
+        int at = Arena.indexOf(node) + LINK;
+        WORDS.setRelease(slab, at, (slab[at] & (-1L << Integer.SIZE)) | Integer.toUnsignedLong(next));
+    }
+
+    private boolean isAbsent(byte[] key, int offset, int length, long sequence) {
+        int next = atOrAfter(Arrays.copyOfRange(key, offset, offset + length), length, sequence);
+        return next == NONE || compare(next, key, offset, length, sequence) != 0;
+    }
+
+    /**
+     * The newest entry of the key with a sequence number of at most {@code maxSequence}, or null. Any thread may call
+     * this.
+     */
+    @Nullable
+    IndexHit get(byte[] key, long maxSequence) {
+        int node = newest.newest(KeyTable.hash(key, 0, key.length), key, 0, key.length);
+        if (node == NONE) {
+            return null;
+        }
+        if (sequence(node) > maxSequence) {
+            node = search(key, key.length, maxSequence, false);
+            if (node == NONE || !hasKey(node, key, 0, key.length)) {
+                return null;
+            }
+        }
+        long[] slab = arena.slabOf(node);
+        int at = Arena.indexOf(node);
+        long value = slab[at + VALUE] >>> Character.SIZE;
+        return new IndexHit(slab[at + SEQUENCE], arena.arrayOf(value), Arena.offsetOf(value), (int)
+                (slab[at + LINK] >>> Integer.SIZE));
+    }
+
+    /** The first node at or after (key, sequence), or {@link #NONE}. Any thread may call this. */
+    int atOrAfter(byte[] key, int keyLength, long sequence) {
+        return search(key, keyLength, sequence, false);
+    }
+
+    /** The last node before (key, sequence), or {@link #NONE}. Any thread may call this. */
+    int before(byte[] key, int keyLength, long sequence) {
+        int node = search(key, keyLength, sequence, true);
+        return node == head ? NONE : node;
+    }
+
+    /**
+     * Returns the last node before (key, sequence), which may be the head, or the node that followed it during the
+     * search. Reading the link again could return an entry that was inserted in between.
+     */
+    private int search(byte[] key, int length, long sequence, boolean before) {
+        if (length == 0) {
+            return before ? head : first();
+        }
+        int near = tree.shortlyBefore(key, length, sequence);
+        int node = near == NONE ? head : near;
+        int next = next(node);
+        while (next != NONE && isBefore(next, key, 0, length, sequence)) {
+            node = next;
+            next = next(node);
+        }
+        return before ? node : next;
+    }
+
+    /** The first node, or {@link #NONE}. Any thread may call this. */
+    int first() {
+        return next(head);
+    }
+
+    /** The last node, or {@link #NONE}. Any thread may call this. */
+    int last() {
+        return last.getAcquire();
+    }
+
+    /** Length of the prefix that the keys of two nodes share. */
+    int sharedBytes(int one, int other) {
+        int shorter = Math.min(keyLength(one), keyLength(other));
+        for (int i = 0; i < KeyWords.count(shorter); i++) {
+            long difference = eightBytes(one, i) ^ eightBytes(other, i);
+            if (difference != 0) {
+                return Math.min(shorter, i * Long.BYTES + Long.numberOfLeadingZeros(difference) / Byte.SIZE);
+            }
+        }
+        return shorter;
+    }
+
+    /** Four bytes of a node's key from an offset on, padded with zeros. */
+    int fourBytes(int node, int offset) {
+        int word = offset / Long.BYTES;
+        int shift = offset % Long.BYTES * Byte.SIZE;
+        long bytes = eightBytes(node, word) << shift;
+        if (shift > Integer.SIZE) {
+            bytes |= eightBytes(node, word + 1) >>> (Long.SIZE - shift);
+        }
+        return (int) (bytes >>> Integer.SIZE);
+    }
+
+    /** The bytes in a word of a node's key; zeros after its end. */
+    private long eightBytes(int node, int word) {
+        return word >= KeyWords.count(keyLength(node))
+                ? 0
+                : arena.slabOf(node)[Arena.indexOf(node) + (word == 0 ? 0 : KEY_REST - 1 + word)] ^ Long.MIN_VALUE;
+    }
+
+    /** A copy of a node's key. */
+    byte[] key(int node) {
+        int length = keyLength(node);
+        byte[] words = new byte[KeyWords.count(length) << 3];
+        copyKey(node, words);
+        return Arrays.copyOf(words, length);
+    }
+
+    /** The node after {@code node}, or {@link #NONE}. Any thread may call this. */
+    int next(int node) {
+        return (int) (long) WORDS.getAcquire(arena.slabOf(node), Arena.indexOf(node) + LINK);
+    }
+
+    /** Whether a node has this key. Any thread may call this. */
+    boolean hasKey(int node, byte[] key, int offset, int length) {
+        long[] slab = arena.slabOf(node);
+        int at = Arena.indexOf(node);
+        return slab[at] == KeyWords.word(key, offset, length, 0)
+                && compareRest(slab, at, key, offset, length, slab[at + SEQUENCE]) == 0;
+    }
+
+    int keyLength(int node) {
+        return (char) arena.slabOf(node)[Arena.indexOf(node) + VALUE];
+    }
+
+    /** Writes the key to the beginning of {@code target}, which must have space for complete words. */
+    void copyKey(int node, byte[] target) {
+        long[] slab = arena.slabOf(node);
+        int at = Arena.indexOf(node);
+        int words = KeyWords.count((char) slab[at + VALUE]);
+        KeyWords.unpack(slab[at], target, 0);
+        for (int i = 1; i < words; i++) {
+            KeyWords.unpack(slab[at + KEY_REST - 1 + i], target, i << 3);
+        }
+    }
+
+    long sequence(int node) {
+        return arena.slabOf(node)[Arena.indexOf(node) + SEQUENCE];
+    }
+
+    byte[] valueArray(int node) {
+        return arena.arrayOf(arena.slabOf(node)[Arena.indexOf(node) + VALUE] >>> Character.SIZE);
+    }
+
+    int valueOffset(int node) {
+        return Arena.offsetOf(arena.slabOf(node)[Arena.indexOf(node) + VALUE] >>> Character.SIZE);
+    }
+
+    int valueLength(int node) {
+        return (int) (arena.slabOf(node)[Arena.indexOf(node) + LINK] >>> Integer.SIZE);
+    }
+
+    /** Whether a node is before (key, sequence). */
+    boolean isBefore(int node, byte[] key, int offset, int length, long sequence) {
+        return compare(node, key, offset, length, sequence) < 0;
+    }
+
+    /** Compares the node with (key, sequence) in the order of the list. */
+    private int compare(int node, byte[] key, int offset, int length, long sequence) {
+        long[] slab = arena.slabOf(node);
+        int at = Arena.indexOf(node);
+        int order = Long.compare(slab[at], KeyWords.word(key, offset, length, 0));
+        return order != 0 ? order : compareRest(slab, at, key, offset, length, sequence);
+    }
+
+    private static int compareRest(long[] slab, int at, byte[] key, int offset, int length, long sequence) {
+        int nodeLength = (char) slab[at + VALUE];
+        int words = KeyWords.count(Math.min(nodeLength, length));
+        for (int i = 1; i < words; i++) {
+            int order = Long.compare(slab[at + KEY_REST - 1 + i], KeyWords.word(key, offset, length, i));
+            if (order != 0) {
+                return order;
+            }
+        }
+        return nodeLength != length ? Integer.compare(nodeLength, length) : Long.compare(sequence, slab[at + SEQUENCE]);
+    }
+}

@@ -1,6 +1,5 @@
 package io.blockdb.bench;
 
-import org.jspecify.annotations.Nullable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -51,13 +51,16 @@ final class ClusterCompare implements Callable<Integer> {
     @Option(
             names = "--warmup",
             defaultValue = "180",
- description = "Seconds in which the JVMs compile before the first round (default ${DEFAULT-VALUE}).")
+            description = "Seconds in which the JVMs compile before the first round (default ${DEFAULT-VALUE}).")
     private double warmup;
 
     @Option(names = "--kills", defaultValue = "20", description = "Leaders to kill (default ${DEFAULT-VALUE}).")
     private int kills;
 
-    @Option(names = "--behind", defaultValue = "1000", description = "Megabytes that a follower misses (default ${DEFAULT-VALUE}).")
+    @Option(
+            names = "--behind",
+            defaultValue = "1000",
+            description = "Megabytes that a follower misses (default ${DEFAULT-VALUE}).")
     private int behind;
 
     @Option(
@@ -114,7 +117,8 @@ final class ClusterCompare implements Callable<Integer> {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> both.forEach(ClusterCompare::stop)));
             complete = compare(both);
         }
-        ResultFiles.write(out, new ClusterResults(machine, parameters(rival), measurements, leaderKills, followerReturn));
+        ResultFiles.write(
+                out, new ClusterResults(machine, parameters(rival), measurements, leaderKills, followerReturn));
         Directories.delete(directory);
         if (!complete) {
             System.err.println("The time was over before everything was measured.");

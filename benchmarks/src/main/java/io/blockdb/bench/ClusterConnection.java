@@ -24,7 +24,8 @@ final class ClusterConnection implements AutoCloseable {
     private long asked;
 
     /** Connects. The connection is the attachment of its key in the selector. */
-    ClusterConnection(InetSocketAddress member, ClusterKind kind, ClusterWork work, Selector selector) throws IOException {
+    ClusterConnection(InetSocketAddress member, ClusterKind kind, ClusterWork work, Selector selector)
+            throws IOException {
         this.channel = SocketChannel.open(member);
         this.exchange = kind.exchange(work);
         this.out = ByteBuffer.allocate(BUFFER_BYTES + (work == ClusterWork.MEGABYTE ? 1 << 20 : 0));

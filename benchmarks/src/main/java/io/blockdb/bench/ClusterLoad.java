@@ -88,8 +88,7 @@ final class ClusterLoad {
         List<ClusterConnection> open = new ArrayList<>();
         try (Selector selector = Selector.open()) {
             for (int i = 0; i < connections; i++) {
-                open.add(new ClusterConnection(
-                        targets.get(i % targets.size()), members.kind(), work, selector));
+                open.add(new ClusterConnection(targets.get(i % targets.size()), members.kind(), work, selector));
             }
             for (ClusterConnection connection : open) {
                 ask(connection);

@@ -1,8 +1,8 @@
 package io.blockdb.bench;
 
-import org.jspecify.annotations.Nullable;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The results of a comparison of clusters.
@@ -17,4 +17,5 @@ record ClusterResults(
         Machine machine,
         Map<String, String> parameters,
         List<ClusterMeasurement> measurements,
-        Map<String, List<Double>> leaderKills, @Nullable FollowerReturn followerReturn) {}
+        Map<String, List<Double>> leaderKills,
+        @Nullable FollowerReturn followerReturn) {}

@@ -40,7 +40,8 @@ final class ClusterTables {
                         machine.cpu(),
                         machine.cores(),
                         how.getOrDefault("seconds", "?").replaceFirst("\\.0$", ""),
-                        how.getOrDefault("rounds", "?"), how.getOrDefault("warmup", "?").replaceFirst("\\.0$", "")));
+                        how.getOrDefault("rounds", "?"),
+                        how.getOrDefault("warmup", "?").replaceFirst("\\.0$", "")));
         page.table(List.of("what", "measured as", "must", "goal", "measured", "verdict"), goals(results));
         page.block("Medians of the rounds. Times are those of a request. Processor time is that of a process for each"
                 + " entry put or read, including the kernel's work for it.");
@@ -82,11 +83,13 @@ final class ClusterTables {
         rows.add(List.of(what + ", etcd", "ms", "–", "–", rival.text(Figures::number), "–"));
         FollowerReturn back = results.followerReturn();
         if (back != null) {
-            String follower = "a follower that lacks " + Figures.number(back.megabytes()) + " MB of values, from its start until it serves";
+            String follower = "a follower that lacks " + Figures.number(back.megabytes())
+                    + " MB of values, from its start until it serves";
             double speed = back.megabytes() / back.seconds();
             double kept = back.putsMeanwhile() / back.putsBefore();
             rows.add(row(follower, "MB/s", new Spread(List.of(speed)), speed, RETURN_MUST, RETURN_GOAL, false));
-            rows.add(row("puts meanwhile", "ratio to before", new Spread(List.of(kept)), kept, KEPT_MUST, KEPT_MUST, false));
+            rows.add(row(
+                    "puts meanwhile", "ratio to before", new Spread(List.of(kept)), kept, KEPT_MUST, KEPT_MUST, false));
         }
         return rows;
     }

@@ -2,10 +2,10 @@ package io.blockdb.bench;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
-import java.util.DoubleSummaryStatistics;
 
 /**
  * How a follower of BlockDB catches up while clients write to the leader.
@@ -42,7 +42,9 @@ record FollowerReturn(int megabytes, double seconds, double putsBefore, double p
         new Thread(restart, "restart").start();
         DoubleSummaryStatistics meanwhile = new DoubleSummaryStatistics();
         while (!restart.isDone()) {
-            meanwhile.accept(new ClusterLoad(members, LOAD.work(), entries).measure(LOAD, 0, target, leader, 0, 1).perSecond());
+            meanwhile.accept(new ClusterLoad(members, LOAD.work(), entries)
+                    .measure(LOAD, 0, target, leader, 0, 1)
+                    .perSecond());
         }
         try {
             return new FollowerReturn(megabytes, restart.get(), before, meanwhile.getAverage());

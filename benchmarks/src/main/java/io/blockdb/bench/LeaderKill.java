@@ -53,9 +53,7 @@ final class LeaderKill {
                 }
                 if (now - begun >= open.size() * INTERVAL_NANOS) {
                     ClusterConnection connection = new ClusterConnection(
-                            survivors.get(open.size() % survivors.size()),
-                            members.kind(), ClusterWork.PUT,
-                            selector);
+                            survivors.get(open.size() % survivors.size()), members.kind(), ClusterWork.PUT, selector);
                     open.add(connection);
                     connection.ask(entries);
                 }

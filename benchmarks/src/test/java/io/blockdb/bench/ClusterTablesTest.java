@@ -29,7 +29,14 @@ class ClusterTablesTest {
                 Map.of("blockdb", List.of(600.0, 650.0, 2_500.0), "etcd", List.of(1_500.0, 1_400.0, 1_900.0));
         Markdown page = new Markdown();
 
-        ClusterTables.write(page, new ClusterResults(machine, Map.of("rounds", "3", "seconds", "5.0"), all, kills, new FollowerReturn(1000, 10, 400, 200)));
+        ClusterTables.write(
+                page,
+                new ClusterResults(
+                        machine,
+                        Map.of("rounds", "3", "seconds", "5.0"),
+                        all,
+                        kills,
+                        new FollowerReturn(1000, 10, 400, 200)));
 
         String text = page.toString();
         assertTrue(text.contains("\n- The client is one thread"), text);
@@ -38,8 +45,8 @@ class ClusterTablesTest {
                 "| eventual gets, 64 connections to all members | ratio to etcd | ≥ 5.00 | ≥ 8.00 | – | not measured |",
                 "| puts, one connection to the leader | p99, ms | ≤ 10.0 | ≤ 5.00 | 6.00 | must only |",
                 "| MB/s | ≥ 50.0 | ≥ 150 | 100 | must only |",
-"| puts meanwhile | ratio to before | ≥ 0.70 | ≥ 0.70 | 0.50 | **missed** |",
-"| median, ms | ≤ 1,000 | ≤ 700 | 600–650–2,500 | met |",
+                "| puts meanwhile | ratio to before | ≥ 0.70 | ≥ 0.70 | 0.50 | **missed** |",
+                "| median, ms | ≤ 1,000 | ≤ 700 | 600–650–2,500 | met |",
                 "| longest, ms | ≤ 2,000 | ≤ 2,000 | 600–650–2,500 | **missed** |")) {
             assertTrue(text.contains(row), row + " is not in\n" + text);
         }

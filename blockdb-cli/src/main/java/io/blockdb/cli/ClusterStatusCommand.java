@@ -111,7 +111,9 @@ final class ClusterStatusCommand extends BaseCommand {
     private static String text(Map<?, ?> member, Column column) {
         long number = number(member, column.name());
         if (column.equals(LAG)) {
-            return number == 0 ? "none" : String.format(Locale.ROOT, "%d (%.1f s)", number, number(member, "lag_ms") / 1000.0);
+            return number == 0
+                    ? "none"
+                    : String.format(Locale.ROOT, "%d (%.1f s)", number, number(member, "lag_ms") / 1000.0);
         }
         if (column.equals(CLOCK)) {
             return String.format(Locale.ROOT, "%+.1f s", number / 1000.0);

@@ -1,6 +1,13 @@
 package io.blockdb.cli;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.client.Batch;
 import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.Key;
+import io.blockdb.client.Revision;
+import io.blockdb.client.Table;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -25,13 +33,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.blockdb.client.Batch;
-import io.blockdb.client.Key;
-import io.blockdb.client.Revision;
-import io.blockdb.client.Table;
-import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
  * Three packaged servers suffer faults in a random order. Meanwhile each client counts upwards in two keys of its own,
@@ -177,7 +178,9 @@ final class ClusterFaultsIT {
     private void interruptJoining(boolean kill) throws Exception {
         ClusterMember member = wipeOne();
         member.start(members);
-        await("the first blocks arrive", () -> member.status().get("height") instanceof Number height && height.longValue() > 0);
+        await(
+                "the first blocks arrive",
+                () -> member.status().get("height") instanceof Number height && height.longValue() > 0);
         if (kill) {
             member.kill();
         } else {
@@ -201,7 +204,11 @@ final class ClusterFaultsIT {
 
     private ClusterMember leaderOf(List<ClusterMember> some) throws Exception {
         List<ClusterMember> leaders = new ArrayList<>();
-        await("there is a leader", () -> leaders.addAll(some.stream().filter(member -> "Leader".equals(member.status().get("state"))).toList()));
+        await(
+                "there is a leader",
+                () -> leaders.addAll(some.stream()
+                        .filter(member -> "Leader".equals(member.status().get("state")))
+                        .toList()));
         return leaders.get(0);
     }
 
@@ -209,8 +216,12 @@ final class ClusterFaultsIT {
 
     /** A client that asks one member first, and the others if that fails. */
     private BlockDbClient client(int first) {
-        String[] urls = IntStream.range(first, first + MEMBERS).mapToObj(i -> members.get(i % MEMBERS).url()).toArray(String[]::new);
-        return BlockDbClient.builder(urls).retryFor(Duration.ofNanos(PATIENCE_NANOS)).build();
+        String[] urls = IntStream.range(first, first + MEMBERS)
+                .mapToObj(i -> members.get(i % MEMBERS).url())
+                .toArray(String[]::new);
+        return BlockDbClient.builder(urls)
+                .retryFor(Duration.ofNanos(PATIENCE_NANOS))
+                .build();
     }
 
     private static Key counter(int client, String half) {
@@ -260,20 +271,27 @@ final class ClusterFaultsIT {
         for (ClusterMember member : members) {
             try (BlockDbClient client = member.client()) {
                 for (int i = 0; i < MEMBERS; i++) {
-                    List<Long> expected = LongStream.rangeClosed(1, sent.get(i)).boxed().toList();
+                    List<Long> expected =
+                            LongStream.rangeClosed(1, sent.get(i)).boxed().toList();
                     assertEquals(expected, history(client, counter(i, "left")), member.id());
                     assertEquals(expected, history(client, counter(i, "right")), member.id());
                 }
                 assertTrue(client.verify(Duration.ofMinutes(2)).valid(), member.id());
             }
         }
-        await("all members have the same head", () -> members.stream().map(member -> Objects.toString(member.status().get("head_hash"), member.id())).distinct().count() == 1);
+        await(
+                "all members have the same head",
+                () -> members.stream()
+                                .map(member -> Objects.toString(member.status().get("head_hash"), member.id()))
+                                .distinct()
+                                .count()
+                        == 1);
     }
 
     private static List<Long> history(BlockDbClient client, Key key) {
         List<Long> oldestFirst = new ArrayList<>();
         client.history(key).forEach(revision -> oldestFirst.add(Long.parseLong(revision.text())));
-        
+
         return oldestFirst;
     }
 }

@@ -1,19 +1,20 @@
 package io.blockdb.cli;
 
-import io.blockdb.client.wire.JsonTree;
-import java.io.InputStream;
-import java.net.URI;
-import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.blockdb.client.BlockDbClient;
+import io.blockdb.client.wire.JsonTree;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -164,7 +165,11 @@ final class ClusterMember implements AutoCloseable {
 
     /** Sends it a signal such as {@code STOP} or {@code CONT}. */
     void signal(String name) throws IOException, InterruptedException {
-        assertEquals(0, new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid()).start().waitFor());
+        assertEquals(
+                0,
+                new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
+                        .start()
+                        .waitFor());
     }
 
     /** Its answer to {@code GET /cluster/status}; empty if it gives none. */

@@ -1,6 +1,5 @@
 package io.blockdb.raft;
 
-import java.util.Collection;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.ledger.LedgerBlock;
@@ -9,9 +8,10 @@ import io.blockdb.raft.MemberService.BlockSink;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collection;
 import java.util.Iterator;
-import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,7 +91,9 @@ final class CatchUp {
 
     /** A server that follows no leader may hold another history. */
     private static boolean isMember(Channels channels, String address) throws IOException {
-        return !MemberService.info(channels.to(address), address, ANSWER_MILLIS).leader().isEmpty();
+        return !MemberService.info(channels.to(address), address, ANSWER_MILLIS)
+                .leader()
+                .isEmpty();
     }
 
     private static AppliedPoint fetch(Channel from, String address, Engine engine, Target target) throws IOException {

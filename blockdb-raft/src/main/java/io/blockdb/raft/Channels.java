@@ -1,15 +1,15 @@
 package io.blockdb.raft;
 
-import java.util.concurrent.TimeUnit;
-import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import java.util.Map;
-import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
-import org.apache.ratis.thirdparty.io.grpc.Context;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.netty.NegotiationType;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
@@ -67,7 +67,8 @@ final class Channels implements AutoCloseable {
     private ManagedChannel open(String address) {
         NettyChannelBuilder builder = NettyChannelBuilder.forTarget(address)
                 .proxyDetector(unused -> null)
-                .disableRetry().keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
+                .disableRetry()
+                .keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
                 .maxInboundMessageSize(MESSAGE_MAX)
                 .flowControlWindow(WINDOW);
         SslContext context = tls;

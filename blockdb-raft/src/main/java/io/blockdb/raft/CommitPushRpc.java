@@ -2,24 +2,24 @@ package io.blockdb.raft;
 
 import java.io.IOException;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
-import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLogIOException;
+import org.apache.ratis.util.AwaitForSignal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -130,7 +130,7 @@ public final class CommitPushRpc implements RpcType {
         private boolean owesCommit() {
             long committed = getRaftLog().getLastCommittedIndex();
             return committed > announced
- && (demand.exists() || getFollower().getLastRpcSendTime().elapsedTimeMs() >= ANNOUNCE_MILLIS)
+                    && (demand.exists() || getFollower().getLastRpcSendTime().elapsedTimeMs() >= ANNOUNCE_MILLIS)
                     && committed > getFollower().getCommitIndex()
                     && getFollower().getMatchIndex() >= committed
                     && !hasPendingDataRequests()

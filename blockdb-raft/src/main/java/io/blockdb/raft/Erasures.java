@@ -115,10 +115,7 @@ final class Erasures {
                 state = group.isSelf(peer)
                         ? state(asked)
                         : MemberService.erased(
-                                channels.to(peer.getAddress()),
-                                peer.getAddress(),
-                                asked.encode(),
-                                ANSWER_MILLIS)[0];
+                                channels.to(peer.getAddress()), peer.getAddress(), asked.encode(), ANSWER_MILLIS)[0];
             } catch (IOException e) {
                 LOG.debug("{} does not say whether it has erased a value: {}", nodeId, e.toString());
                 return new MemberErasure(nodeId, false, false, false);

@@ -21,7 +21,6 @@ import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -142,18 +141,19 @@ final class Group {
         CompletableFuture<RaftClientReply> reply;
         try {
             // The server would hand the request to another thread and wait for it.
-            reply = ((RaftClientAsynchronousProtocol) division).submitClientRequestAsync(RaftClientRequest.newBuilder()
-                    .setClientId(client)
-                    .setServerId(server().getId())
-                    .setGroupId(division.getMemberId().getGroupId())
-                    .setCallId(calls.incrementAndGet())
-                    .setMessage(submission)
-                    .setType(RaftClientRequest.writeRequestType())
-                    .build());
+            reply = ((RaftClientAsynchronousProtocol) division)
+                    .submitClientRequestAsync(RaftClientRequest.newBuilder()
+                            .setClientId(client)
+                            .setServerId(server().getId())
+                            .setGroupId(division.getMemberId().getGroupId())
+                            .setCallId(calls.incrementAndGet())
+                            .setMessage(submission)
+                            .setType(RaftClientRequest.writeRequestType())
+                            .build());
         } catch (IOException e) {
             reply = CompletableFuture.failedFuture(e);
         }
-        
+
         return reply.isDone() && !submission.isTaken() ? Submitted.NOT_APPENDED : Submitted.UNKNOWN;
     }
 

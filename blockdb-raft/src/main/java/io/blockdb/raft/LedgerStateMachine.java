@@ -1,6 +1,5 @@
 package io.blockdb.raft;
 
-import java.util.concurrent.atomic.AtomicLong;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.CorruptionException;
@@ -23,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -84,8 +84,6 @@ final class LedgerStateMachine extends BaseStateMachine {
         /** The log was applied up to an entry. No entry of an earlier term follows. */
         void reached(long term, long index);
 
-        
-
         /** The ledger has got the block of an entry from another member, so the outcomes of the entry are not known. */
         void skipped();
 
@@ -104,8 +102,6 @@ final class LedgerStateMachine extends BaseStateMachine {
         /** Ratis asks for the blocks that its log does not hold any more; returns the point that was reached. */
         AppliedPoint catchUp(String leaderAddress) throws IOException;
     }
-
-    
 
     private final Engine engine;
     private final Clock clock;
@@ -242,7 +238,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         Decoded(byte[] bytes) throws IOException {
             ByteReader in = new ByteReader("Raft log", 0, bytes, 0, bytes.length);
             head = ProposalHead.read(in);
-            
+
             batches = CompletableFuture.supplyAsync(
                     () -> {
                         try {
@@ -251,7 +247,7 @@ final class LedgerStateMachine extends BaseStateMachine {
                             throw new UncheckedIOException(e);
                         }
                     },
- bytes.length <= SMALL_BYTES ? Runnable::run : decoders);
+                    bytes.length <= SMALL_BYTES ? Runnable::run : decoders);
         }
     }
 
@@ -306,8 +302,9 @@ final class LedgerStateMachine extends BaseStateMachine {
             listener.failed(e);
             throw new IllegalStateException("entry " + entry.getIndex() + " cannot be applied", e);
         }
-        
-        bytesSinceSnapshot.addAndGet(entry.getStateMachineLogEntry().getLogData().size());
+
+        bytesSinceSnapshot.addAndGet(
+                entry.getStateMachineLogEntry().getLogData().size());
         listener.reached(entry.getTerm(), entry.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);
     }

@@ -84,7 +84,8 @@ final class LogPurge {
     }
 
     /** As {@link LedgerStateMachine#erased}. */
-    @Nullable AppliedPoint erased() {
+    @Nullable
+    AppliedPoint erased() {
         LedgerStateMachine machine = stateMachine.get();
         return machine == null ? null : machine.erased();
     }

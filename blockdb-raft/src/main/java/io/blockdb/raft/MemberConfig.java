@@ -76,6 +76,17 @@ public record MemberConfig(
     /** The same member with other times. */
     public MemberConfig withTimes(MemberTimes value) {
         return new MemberConfig(
-                nodeId, host, raftPort, raftAddress, httpAddress, peers, join, value, directory, options, credentials, open);
+                nodeId,
+                host,
+                raftPort,
+                raftAddress,
+                httpAddress,
+                peers,
+                join,
+                value,
+                directory,
+                options,
+                credentials,
+                open);
     }
 }

@@ -1,17 +1,17 @@
 package io.blockdb.raft;
 
-import io.blockdb.base.LedgerPoint;
-import io.blockdb.db.Engine;
-import java.util.Objects;
-import java.util.stream.Collectors;
-import org.apache.ratis.server.RaftServer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.Engine;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**

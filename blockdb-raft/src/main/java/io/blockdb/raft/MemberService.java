@@ -149,7 +149,7 @@ final class MemberService {
     enum Submitted {
         /** It was not appended to the log, and never will be. */
         NOT_APPENDED,
-        
+
         /** It may be in the log. The proposer learns its outcome when it applies the log. */
         UNKNOWN,
         /** It was not appended, because the leader's disk is nearly full. */
@@ -167,8 +167,12 @@ final class MemberService {
     static ServerServiceDefinition define(Handler handler, Executor workers) {
         return ServerServiceDefinition.builder(NAME)
                 .addMethod(INFO, unary(workers, request -> handler.info().encode()))
-                .addMethod(PROPOSE, Line.answering(request -> handler.propose(request).name().getBytes(UTF_8)))
-                .addMethod(LOG_STATE, Line.answering(request -> handler.logState().encode()))
+                .addMethod(
+                        PROPOSE,
+                        Line.answering(
+                                request -> handler.propose(request).name().getBytes(UTF_8)))
+                .addMethod(
+                        LOG_STATE, Line.answering(request -> handler.logState().encode()))
                 .addMethod(CHANGE, unary(workers, request -> {
                     handler.change(MembershipChange.decode(request));
                     return new byte[0];
@@ -351,7 +355,9 @@ final class MemberService {
 
     /** Hands a proposal to the leader. Fails if the connection breaks: then nothing is known. */
     static CompletableFuture<Submitted> propose(Channels channels, String address, byte[] proposal) {
-        return channels.line(address, PROPOSE).ask(proposal).thenApply(answer -> Submitted.valueOf(new String(answer, UTF_8)));
+        return channels.line(address, PROPOSE)
+                .ask(proposal)
+                .thenApply(answer -> Submitted.valueOf(new String(answer, UTF_8)));
     }
 
     /** Asks where a member is in Raft. The future has no time limit. */
@@ -361,7 +367,7 @@ final class MemberService {
 
     /** Asks the program that runs another member. Fails if there is no answer. */
     static CompletableFuture<byte[]> ask(Channel channel, byte[] question, long timeoutMillis) {
-        
+
         CompletableFuture<byte[]> future = new CompletableFuture<>();
         CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
         ClientCalls.asyncUnaryCall(channel.newCall(ASK, options), question, new StreamObserver<byte[]>() {

@@ -68,7 +68,8 @@ final class MemberTls {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             KeyPair own = generator.generateKeyPair();
-            return new MemberCertificate(new OneKey(own.getPrivate(), certificate(own.getPublic(), issuer)), new SignedBy(trusted));
+            return new MemberCertificate(
+                    new OneKey(own.getPrivate(), certificate(own.getPublic(), issuer)), new SignedBy(trusted));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(
                     "this Java cannot encrypt connections between members: " + e.getMessage(), e);

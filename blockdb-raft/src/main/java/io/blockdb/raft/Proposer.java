@@ -1,7 +1,5 @@
 package io.blockdb.raft;
 
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Hash;
 import io.blockdb.db.Applied;
@@ -18,7 +16,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -57,8 +56,6 @@ final class Proposer implements Replication {
      * than a write, so few large groups are faster than many small ones that overlap.
      */
     private final Semaphore room = new Semaphore(1);
-
-    
 
     /** The newest term of which an entry was applied here. */
     private volatile long termReached;
@@ -136,8 +133,6 @@ final class Proposer implements Replication {
         return closed || obstacle != null;
     }
 
-    
-
     private CompletableFuture<Applied> propose(List<Batch> batches) {
         Pending proposal = new Pending(batches);
         send(proposal);
@@ -205,7 +200,8 @@ final class Proposer implements Replication {
     }
 
     private void sendAfter(Pending proposal, long millis) {
-        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, this::runSoon).execute(() -> send(proposal));
+        CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, this::runSoon)
+                .execute(() -> send(proposal));
     }
 
     private void runSoon(Runnable task) {

@@ -2,9 +2,7 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Applied;
-import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Engine;
@@ -18,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -121,7 +118,9 @@ public final class RaftMember implements AutoCloseable {
                 self,
                 group,
                 channels,
-                membership, reads, threads.workers,
+                membership,
+                reads,
+                threads.workers,
                 () -> openDatabase().engine(),
                 this::found);
         Succession succession = new Succession(group, channels, threads.workers);
@@ -129,7 +128,9 @@ public final class RaftMember implements AutoCloseable {
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
                 (builder, types) -> builder.addService(MemberService.define(new Service(), threads.workers))
-                        .permitKeepAliveTime(Channels.SILENCE_SECONDS / 2, TimeUnit.SECONDS).keepAliveTime(Channels.SILENCE_SECONDS, TimeUnit.SECONDS).intercept(RaftPort.membersOnly(() -> closing, succession::callBroke)));
+                        .permitKeepAliveTime(Channels.SILENCE_SECONDS / 2, TimeUnit.SECONDS)
+                        .keepAliveTime(Channels.SILENCE_SECONDS, TimeUnit.SECONDS)
+                        .intercept(RaftPort.membersOnly(() -> closing, succession::callBroke)));
         if (tls != null) {
             GrpcConfigKeys.TLS.setConf(parameters, tls);
         }
@@ -218,8 +219,6 @@ public final class RaftMember implements AutoCloseable {
             proposer.reached(term);
             reads.reached(index);
         }
-
-        
 
         @Override
         public void skipped() {
@@ -317,9 +316,7 @@ public final class RaftMember implements AutoCloseable {
         if (clocks.isWrong()) {
             return Submitted.NOT_APPENDED;
         }
-        return machine == null || machine.hasRoom()
-                ? group.submit(proposal)
-                : Submitted.DISK_FULL;
+        return machine == null || machine.hasRoom() ? group.submit(proposal) : Submitted.DISK_FULL;
     }
 
     /**
@@ -418,7 +415,8 @@ public final class RaftMember implements AutoCloseable {
         /** Waits until this member has the blocks that another one has signed. */
         private Checkpoint awaitBlocks(Checkpoint signed) {
             long begin = System.nanoTime();
-            while (CatchUp.blocks(database.engine()) < signed.treeSize() && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
+            while (CatchUp.blocks(database.engine()) < signed.treeSize()
+                    && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
                 LockSupport.parkNanos(COSIGN_STEP_NANOS);
             }
             return signed;
@@ -429,17 +427,14 @@ public final class RaftMember implements AutoCloseable {
             LedgerStateMachine machine = stateMachine;
             AppliedPoint point = machine == null ? null : machine.applied();
             Engine engine = database.engine();
-            CatchUp.send(engine, fromHeight, point == null ? new AppliedPoint(0, -1, CatchUp.blocks(engine)) : point, sink);
+            CatchUp.send(
+                    engine, fromHeight, point == null ? new AppliedPoint(0, -1, CatchUp.blocks(engine)) : point, sink);
         }
     }
-
-    
 
     private MemberInfo info() {
         return MemberInfo.of(config, group, database.engine(), purge);
     }
-
-    
 
     // ---- What the server and programs use
 

@@ -8,6 +8,7 @@ import java.util.function.Function;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
+
 /**
  * Finds out how far this member must have applied the log before it answers a read. It writes nothing and trusts no clock.
  *

@@ -1,8 +1,8 @@
 package io.blockdb.raft;
 
 import org.apache.ratis.protocol.Message;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
 /** A proposal on its way into the Raft log of this member. */
 final class Submission implements Message {

@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import java.io.IOException;
+import java.net.ConnectException;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -10,16 +11,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ProtoUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.net.ConnectException;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.util.ProtoUtils;
 
 /**
  * Starts an election as soon as the leader's process has ended, without waiting for the election timeout.
@@ -120,7 +120,8 @@ final class Succession {
                         .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
                         .handle((state, failure) -> Optional.ofNullable(state)))
                 .toList();
-        List<LogState> others = asked.stream().flatMap(each -> each.join().stream()).toList();
+        List<LogState> others =
+                asked.stream().flatMap(each -> each.join().stream()).toList();
         LogState own = LogState.of(division);
         Comparator<LogState> bestFirst =
                 Comparator.comparingLong(LogState::last).reversed().thenComparing(LogState::peerId);

@@ -1,17 +1,17 @@
 package io.blockdb.raft;
 
-import io.blockdb.db.BlockDb;
-import io.blockdb.db.CannotSignException;
-import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.CannotSignException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +58,8 @@ class KilledLeaderTest {
             Process leader = process(members, "a");
             try {
                 for (String name : List.of("b", "c")) {
-                    members.start(members.config(name, members.peersOf(name), false).withTimes(MemberTimes.of(Duration.ofHours(1))));
+                    members.start(members.config(name, members.peersOf(name), false)
+                            .withTimes(MemberTimes.of(Duration.ofHours(1))));
                 }
                 for (String name : List.of("b", "c")) {
                     // Its key is the last thing that a new member writes.
@@ -85,7 +86,8 @@ class KilledLeaderTest {
     private static Process process(Members members, String name) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx300m", "-XX:TieredStopAtLevel=1",
+                "-Xmx300m",
+                "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
                 MemberProcess.class.getName(),

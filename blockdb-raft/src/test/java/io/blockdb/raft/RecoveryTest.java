@@ -1,7 +1,16 @@
 package io.blockdb.raft;
 
+import static io.blockdb.raft.Members.bytes;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import io.blockdb.base.TableName;
+import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.TablePolicy;
 import java.io.IOException;
@@ -17,19 +26,10 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static org.junit.jupiter.api.Assertions.assertArrayEquals;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static io.blockdb.raft.Members.bytes;
-
-import io.blockdb.db.Batch;
-import io.blockdb.db.OutcomeUnknownException;
-import org.junit.jupiter.api.Tag;
 
 /** A member comes back after a fault, and every write is in the ledger once. */
 @Timeout(180)
@@ -93,7 +93,8 @@ class RecoveryTest {
             createTable(members);
             String leader = members.leader();
             String follower = members.follower();
-            LedgerStateMachine machine = (LedgerStateMachine) division(members, follower).getStateMachine();
+            LedgerStateMachine machine =
+                    (LedgerStateMachine) division(members, follower).getStateMachine();
 
             machine.append(ledger -> {
                 put(members, leader, "first");
@@ -102,7 +103,10 @@ class RecoveryTest {
             });
 
             put(members, leader, "third");
-            Members.await("the log is applied", () -> Arrays.equals(bytes("third"), members.database(follower).get(ACCOUNTS, KEY)));
+            Members.await(
+                    "the log is applied",
+                    () -> Arrays.equals(
+                            bytes("third"), members.database(follower).get(ACCOUNTS, KEY)));
             assertEquals(3, revisions(members, follower));
             members.assertIdentical();
         }
@@ -168,7 +172,8 @@ class RecoveryTest {
             put(members, "a", "stays");
             members.database("a").engine().sync();
             flip(members.directory("a").resolve("ledger"), "rots in a ledger");
-            assertFalse(members.database("a").verify((done, total, blocks) -> {}).valid());
+            assertFalse(
+                    members.database("a").verify((done, total, blocks) -> {}).valid());
 
             for (String name : List.of("c", "a")) {
                 members.stop(name);

@@ -1,6 +1,5 @@
 package io.blockdb.server.config;
 
-import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -9,6 +8,7 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The table {@code [cluster]}: this node and its peers. */
 final class ClusterSettings {
@@ -77,7 +77,11 @@ final class ClusterSettings {
             "",
             "In place of a secret: PEM file with this node's certificate for the port for the peers.");
     static final Setting<Optional<Path>> KEY = new Setting<>(
-            SECTION, "key", Kinds.fileOrNone(), "", "PEM file with its private key. tls.key_password_file opens an encrypted one.");
+            SECTION,
+            "key",
+            Kinds.fileOrNone(),
+            "",
+            "PEM file with its private key. tls.key_password_file opens an encrypted one.");
     static final Setting<Optional<Path>> CA = new Setting<>(
             SECTION,
             "ca",
@@ -123,7 +127,11 @@ final class ClusterSettings {
             JOIN,
             RAFT_PORT,
             SECRET_FILE,
-            SECRET, CERTIFICATE, KEY, CA, HEARTBEAT_INTERVAL,
+            SECRET,
+            CERTIFICATE,
+            KEY,
+            CA,
+            HEARTBEAT_INTERVAL,
             ELECTION_TIMEOUT,
             MAX_CLOCK_SKEW,
             ENABLE_TRANSACTIONS,
@@ -140,7 +148,9 @@ final class ClusterSettings {
         Path certificate = values.get(CERTIFICATE).orElse(null);
         Path key = values.get(KEY).orElse(null);
         Path ca = values.get(CA).orElse(null);
-        return certificate == null || key == null || ca == null ? null : new ServerConfig.MemberFiles(certificate, key, ca);
+        return certificate == null || key == null || ca == null
+                ? null
+                : new ServerConfig.MemberFiles(certificate, key, ca);
     }
 
     static ServerConfig.Cluster config(Values values) {
@@ -157,7 +167,8 @@ final class ClusterSettings {
                 Optional.of(join).filter(text -> !text.isEmpty()).orElse(null),
                 values.get(RAFT_PORT),
                 Optional.of(values.get(SECRET)).filter(text -> !text.isEmpty()).orElse(null),
-                values.get(SECRET_FILE).orElse(null), certificate(values),
+                values.get(SECRET_FILE).orElse(null),
+                certificate(values),
                 values.get(HEARTBEAT_INTERVAL),
                 values.get(ELECTION_TIMEOUT),
                 values.get(MAX_CLOCK_SKEW),

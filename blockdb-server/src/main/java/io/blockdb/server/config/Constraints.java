@@ -38,8 +38,12 @@ final class Constraints {
     }
 
     private static void memberCertificate(Values values, Complaints complaints) {
-        List<Setting<Optional<Path>>> files = List.of(ClusterSettings.CERTIFICATE, ClusterSettings.KEY, ClusterSettings.CA);
-        Setting<?> given = files.stream().filter(file -> values.get(file).isPresent()).findFirst().orElse(null);
+        List<Setting<Optional<Path>>> files =
+                List.of(ClusterSettings.CERTIFICATE, ClusterSettings.KEY, ClusterSettings.CA);
+        Setting<?> given = files.stream()
+                .filter(file -> values.get(file).isPresent())
+                .findFirst()
+                .orElse(null);
         if (given == null) {
             return;
         }
@@ -48,7 +52,8 @@ final class Constraints {
                 add(values, complaints, given, "needs " + file.path() + " as well");
             }
         }
-        if (!values.get(ClusterSettings.SECRET).isEmpty() || values.get(ClusterSettings.SECRET_FILE).isPresent()) {
+        if (!values.get(ClusterSettings.SECRET).isEmpty()
+                || values.get(ClusterSettings.SECRET_FILE).isPresent()) {
             add(values, complaints, given, "cannot be set together with CLUSTER_SECRET or cluster.secret_file");
         }
     }

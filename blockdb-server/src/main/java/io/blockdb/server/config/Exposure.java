@@ -30,7 +30,9 @@ public record Exposure(boolean loopback, boolean encrypted, boolean authenticate
                 loopback,
                 config.tls().enabled(),
                 config.auth().enabled(),
-                config.cluster().clustered() && !config.cluster().hasSecret() && config.cluster().certificate() == null);
+                config.cluster().clustered()
+                        && !config.cluster().hasSecret()
+                        && config.cluster().certificate() == null);
     }
 
     /** Whether other machines can reach the server without TLS or without authentication. */

@@ -47,7 +47,10 @@ public record ClusterStatus(
             String address,
             String state,
             long lastHeartbeat,
-            long matchHeight, String headHash, long lagBlocks, long lagMillis,
+            long matchHeight,
+            String headHash,
+            long lagBlocks,
+            long lagMillis,
             long clockOffset,
             boolean holdsErased) {}
 }

@@ -153,7 +153,12 @@ public final class EmbeddedNode extends LocalNode {
                         nodeId,
                         address,
                         "Leader",
-                        Environment.system().clock().micros(), height, headHash, 0, 0, 0,
+                        Environment.system().clock().micros(),
+                        height,
+                        headHash,
+                        0,
+                        0,
+                        0,
                         held != null && held.engine().pendingErasures() > 0)),
                 height,
                 headHash);

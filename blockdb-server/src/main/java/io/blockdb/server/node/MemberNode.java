@@ -265,7 +265,10 @@ public final class MemberNode extends LocalNode {
                 status.httpAddress().isEmpty() ? status.raftAddress() : status.httpAddress(),
                 state(status),
                 status.lastContactMillis() < 0 ? 0 : now - TimeUnit.MILLISECONDS.toMicros(status.lastContactMillis()),
-                Math.max(0, status.blocks() - 1), status.headHash(), lag, lag == 0 ? 0 : own.ageMillis(status.blocks()),
+                Math.max(0, status.blocks() - 1),
+                status.headHash(),
+                lag,
+                lag == 0 ? 0 : own.ageMillis(status.blocks()),
                 status.clockOffsetMillis(),
                 status.holdsErased());
     }

@@ -1,6 +1,5 @@
 package io.blockdb.server.node;
 
-import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.db.Options;
 import io.blockdb.raft.ClusterSecret;
 import io.blockdb.raft.MemberCertificate;
@@ -8,6 +7,7 @@ import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberTimes;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.security.tls.Certificates;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -49,7 +49,9 @@ final class MemberSettings {
                 new MemberTimes(cluster.heartbeatInterval(), cluster.electionTimeout(), cluster.maxClockSkew()),
                 config.database().dataDir(),
                 options,
-                certificate == null ? secret(cluster) : Certificates.readMember(certificate, config.tls(), MemberCertificate::new),
+                certificate == null
+                        ? secret(cluster)
+                        : Certificates.readMember(certificate, config.tls(), MemberCertificate::new),
                 true); // Whether it may be unprotected was decided when the server started (Exposure).
     }
 

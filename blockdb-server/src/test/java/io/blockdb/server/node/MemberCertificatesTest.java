@@ -1,6 +1,14 @@
 package io.blockdb.server.node;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.server.config.Exposure;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.security.tls.Identity;
+import io.blockdb.server.security.tls.TlsException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -8,20 +16,13 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import io.blockdb.server.security.tls.Identity;
-import io.blockdb.server.security.tls.TlsException;
-import io.blockdb.server.config.Exposure;
-import javax.net.ssl.SSLParameters;
 
 /** Members that prove themselves with certificates. */
 @Timeout(180)
@@ -85,7 +86,9 @@ class MemberCertificatesTest {
 
     /** A server of HTTP/2 speaks first. */
     private static boolean isAnswered(@Nullable Identity caller, int port) throws Exception {
-        try (SSLSocket socket = (SSLSocket) Identity.client(caller, List.of(member)).getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port)) {
+        try (SSLSocket socket = (SSLSocket) Identity.client(caller, List.of(member))
+                .getSocketFactory()
+                .createSocket(InetAddress.getLoopbackAddress(), port)) {
             SSLParameters parameters = socket.getSSLParameters();
             parameters.setApplicationProtocols(new String[] {"h2"});
             socket.setSSLParameters(parameters);

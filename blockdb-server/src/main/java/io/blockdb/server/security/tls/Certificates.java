@@ -16,12 +16,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
+import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.KeyManager;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,9 +91,12 @@ public final class Certificates {
             warnings.add(keyFile + ": every user of this machine can read the private key; 'chmod 640' prevents that");
         }
         try {
-            
+
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(keys(key, chain).getKeyManagers(), trust("tls.client_ca", tls.clientCa()).getTrustManagers(), null);
+            context.init(
+                    keys(key, chain).getKeyManagers(),
+                    trust("tls.client_ca", tls.clientCa()).getTrustManagers(),
+                    null);
             return new Certificates(context, tls.clientAuth(), chain.get(0), warnings);
         } catch (GeneralSecurityException e) {
             throw new TlsException(certificateFile, "cannot be used: " + e.getMessage(), e);
@@ -110,12 +113,15 @@ public final class Certificates {
     public static <T> T readMember(
             ServerConfig.MemberFiles files, ServerConfig.Tls tls, BiFunction<KeyManager, TrustManager, T> result)
             throws IOException {
-        List<X509Certificate> chain =
-                named("cluster.certificate", () -> PemFile.read(files.certificate()).certificates());
+        List<X509Certificate> chain = named(
+                "cluster.certificate", () -> PemFile.read(files.certificate()).certificates());
         String password = password(tls);
-        PrivateKey key = named("cluster.key", () -> PrivateKeyFile.read(files.key(), password, chain.get(0).getPublicKey()));
+        PrivateKey key = named(
+                "cluster.key",
+                () -> PrivateKeyFile.read(files.key(), password, chain.get(0).getPublicKey()));
         try {
-            X509TrustManager authorities = (X509TrustManager) trust("cluster.ca", files.ca()).getTrustManagers()[0];
+            X509TrustManager authorities =
+                    (X509TrustManager) trust("cluster.ca", files.ca()).getTrustManagers()[0];
             X509Certificate[] own = chain.toArray(new X509Certificate[0]);
             // TLS 1.3 has no name for the key exchange.
             authorities.checkClientTrusted(own, "UNKNOWN");
@@ -124,7 +130,8 @@ public final class Certificates {
         } catch (GeneralSecurityException e) {
             throw new TlsException(
                     files.certificate(),
-                    "expected a valid certificate for servers and clients from an authority in " + files.ca() + ": " + e.getMessage(),
+                    "expected a valid certificate for servers and clients from an authority in " + files.ca() + ": "
+                            + e.getMessage(),
                     e);
         }
     }
@@ -162,9 +169,10 @@ public final class Certificates {
     }
 
     /** The authorities in the file of a setting; none without a file. */
-    private static TrustManagerFactory trust(String setting, @Nullable Path file) throws GeneralSecurityException, IOException {
+    private static TrustManagerFactory trust(String setting, @Nullable Path file)
+            throws GeneralSecurityException, IOException {
         KeyStore store = emptyStore();
-        
+
         if (file != null) {
             int number = 0;
             for (X509Certificate authority :

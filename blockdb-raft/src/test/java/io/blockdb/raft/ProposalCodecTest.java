@@ -149,7 +149,8 @@ class ProposalCodecTest {
         byte[] bytes =
                 encode(List.of(new Batch("", operations, Collections.nCopies(operations.size(), Batch.NO_SALT), null)));
         assertEquals(
-                "01000002" + "14" + "056e6f746573" + "0169" + "09612c20623a64657363" + "00" + "15" + "056e6f746573"
+                "01000003" + "14" + "056e6f746573" + "0169" + "09612c20623a64657363" + "00" + "16" + "056e6f746573"
+                        + "0175" + "0161" + "00" + "15" + "056e6f746573"
                         + "0169" + "00",
                 HexFormat.of().formatHex(bytes, ProposalHead.LENGTH, bytes.length));
         ByteReader in = reader(bytes);

@@ -121,7 +121,9 @@ class FieldIndexFilesTest {
         try (BlockDb db = open(files)) {
             Commit erasure = db.erase(PEOPLE, "x".getBytes(UTF_8), written.sequence(), "", "");
             db.awaitErased(erasure);
-            assertEquals(List.of(), filesWith(files, Workload.ROOT, secret));
+            // A copy, because background work renames files meanwhile.
+            MemoryFileSystem now = files.crashClone(MemoryFileSystem.UnsyncedPolicy.DROP_NONE, random);
+            assertEquals(List.of(), filesWith(now, Workload.ROOT, secret));
             assertEquals(0, find(db, secret).count());
         }
         assertEquals(List.of(), filesWith(files, Workload.ROOT, secret));

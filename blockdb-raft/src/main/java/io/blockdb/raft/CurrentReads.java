@@ -63,10 +63,8 @@ final class CurrentReads {
             if (each.index() <= applied) {
                 each.reached().complete(null);
             }
-            if (each.reached().isDone()) {
-                waiting.remove(each);
             }
-        }
+        waiting.removeIf(each -> each.reached().isDone());
     }
 
     private CompletableFuture<Void> round() {

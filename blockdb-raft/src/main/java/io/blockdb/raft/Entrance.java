@@ -198,7 +198,7 @@ final class Entrance {
         if (host != null && host.group() != null) {
             return new Formation.Step.Join(host);
         }
-        if (Files.exists(removed) && !config.join()) {
+        if (Files.exists(removed)) {
             return new Formation.Step.Wait("this server was removed from the cluster; 'cluster add' takes it back");
         }
         List<@Nullable MemberInfo> answers = new ArrayList<>();

@@ -108,6 +108,10 @@ class MemberChangesTest {
             members.member(other).add(leader, members.address(leader));
             members.database(leader);
             members.assertIdentical();
+
+            // It was started to join, and must not do that again.
+            members.member("a").remove("d");
+            Members.await("d stays out", () -> members.member("d").waitingFor().contains("takes it back"));
         }
     }
 

@@ -67,9 +67,6 @@ spec:
         - name: blockdb
           image: blockdb:0.1.0
           env:
-            # The top of a new volume often holds lost+found, and a new database needs an empty directory.
-            - name: BLOCKDB_DATA_DIR
-              value: /var/lib/blockdb/data
             - name: BLOCKDB_CLUSTER_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }

@@ -1,5 +1,7 @@
 package io.blockdb.db;
 
+import java.nio.file.Files;
+import org.junit.jupiter.api.io.TempDir;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -57,6 +59,15 @@ class DirectoryTest {
     }
 
     // ---- Not ours
+
+    @Test
+    void theTopOfANewVolumeCountsAsEmpty(@TempDir Path volume) throws IOException {
+        Files.createDirectory(volume.resolve("lost+found"));
+
+        try (BlockDb created = BlockDb.open(volume, Options.defaults())) {
+            assertTrue(created.verify((done, total, blocks) -> {}).valid());
+        }
+    }
 
     @Test
     void foreignFilesAreNotTouched() throws IOException {

@@ -1,5 +1,6 @@
 package io.blockdb.db.format;
 
+import java.util.concurrent.locks.Lock;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
@@ -140,7 +141,8 @@ public final class DataDirectory implements Closeable {
 
     /** Whether the directory contains a database. Throws if it contains other files instead. */
     private static boolean holdsDatabase(FileSystem fileSystem, Path root) throws IOException {
-        List<String> names = fileSystem.list(root);
+        List<String> names = new ArrayList<>(fileSystem.list(root));
+        names.remove("lost+found"); // The top of a new volume has it.
         if (names.contains(LEDGER) && fileSystem.isDirectory(root.resolve(LEDGER))) {
             for (String name : fileSystem.list(root.resolve(LEDGER))) {
                 if (SEGMENT.matcher(name).matches()) {

@@ -63,7 +63,7 @@ final class CurrentReads {
             if (each.index() <= applied) {
                 each.reached().complete(null);
             }
-            }
+        }
         waiting.removeIf(each -> each.reached().isDone());
     }
 

@@ -1,6 +1,5 @@
 package io.blockdb.db.format;
 
-import java.util.concurrent.locks.Lock;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;

@@ -27,8 +27,8 @@ final class LogFiles {
         }
         return new IOException(
                 "Raft does not start: " + cause.getMessage() + ". If a file in " + directory + " is damaged and the"
-                        + " other members have a leader, move that directory away and start again. This server then"
-                        + " keeps its ledger and joins again",
+                        + " other members have a leader, move that directory away and start again with --peers or"
+                        + " --join. This server then keeps its ledger and joins again",
                 failure);
     }
 

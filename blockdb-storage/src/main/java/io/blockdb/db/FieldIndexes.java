@@ -202,7 +202,7 @@ final class FieldIndexes implements AutoCloseable {
         return declared(engine.published().entries());
     }
 
-    /** The indexes after at least so many entries, by the sequence of their declaration. */
+    /** The indexes after at least this number of entries, by the sequence of their declaration. */
     Map<Long, DeclaredIndex> declared(long entries) throws IOException {
         if (engine.level() >= IndexesTable.LEVEL && isOutdated(entries)) {
             refresh(entries);
@@ -210,7 +210,7 @@ final class FieldIndexes implements AutoCloseable {
         return declared;
     }
 
-    /** The active declarations after so many entries, sorted by their sequence. */
+    /** The active declarations after this number of entries, sorted by their sequence. */
     static Map<Long, IndexesTable.Entry> declarations(Engine engine, long entries) throws IOException {
         Map<Long, IndexesTable.Entry> active = new TreeMap<>();
         try (Cursor cursor =

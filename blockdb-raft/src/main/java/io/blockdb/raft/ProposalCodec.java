@@ -1,7 +1,5 @@
 package io.blockdb.raft;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.PasswordHash;
@@ -10,13 +8,17 @@ import io.blockdb.access.Role;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Condition;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +61,10 @@ final class ProposalCodec {
     private static final int CREATE_INDEX = 20;
     private static final int DELETE_INDEX = 21;
     private static final int CREATE_UNIQUE_INDEX = 22;
+    private static final int PREPARE = 23;
+    private static final int DECIDE = 24;
+    private static final int END_PART = 25;
+    private static final int DECLARE_SHARDS = 26;
 
     private ProposalCodec() {}
 
@@ -66,7 +72,7 @@ final class ProposalCodec {
     static void write(ByteWriter out, List<Batch> batches) {
         out.varint(batches.size());
         for (Batch batch : batches) {
-            text(out, batch.author());
+            out.text(batch.author());
             byte[] requestId = batch.requestId();
             out.u8(requestId == null ? 0 : requestId.length);
             if (requestId != null) {
@@ -87,14 +93,14 @@ final class ProposalCodec {
 
     private static void write(ByteWriter out, Condition condition) {
         if (condition instanceof Condition.Unchanged unchanged) {
-            text(out.u8(UNCHANGED), unchanged.table().toString());
-            bytes(out, unchanged.key());
+            out.u8(UNCHANGED).text(unchanged.table().toString());
+            out.sized(unchanged.key());
             out.i64(unchanged.sequence());
         } else if (condition instanceof Condition.Absent absent) {
-            text(out.u8(ABSENT), absent.table().toString());
-            bytes(out, absent.key());
+            out.u8(ABSENT).text(absent.table().toString());
+            out.sized(absent.key());
         } else if (condition instanceof Condition.RangeUnchanged unchanged) {
-            text(out.u8(RANGE_UNCHANGED), unchanged.table().toString());
+            out.u8(RANGE_UNCHANGED).text(unchanged.table().toString());
             bound(out, unchanged.range().from());
             bound(out, unchanged.range().to());
             out.i64(unchanged.entries()).i64(unchanged.timeMicros());
@@ -104,53 +110,75 @@ final class ProposalCodec {
     private static void bound(ByteWriter out, byte @Nullable [] bound) {
         out.u8(bound == null ? 0 : 1);
         if (bound != null) {
-            bytes(out, bound);
+            out.sized(bound);
         }
     }
 
     private static byte @Nullable [] bound(ByteReader in) throws CorruptionException, MalformedException {
-        return in.u8() == 0 ? null : bytes(in);
+        return in.u8() == 0 ? null : in.sized();
     }
 
     private static void write(ByteWriter out, Operation operation) {
         if (operation instanceof Operation.Put put) {
-            text(out.u8(PUT), put.table().toString());
-            bytes(out, put.key());
-            bytes(out, put.value());
+            out.u8(PUT).text(put.table().toString());
+            out.sized(put.key());
+            out.sized(put.value());
             out.i64(put.expiresAt());
         } else if (operation instanceof Operation.Delete delete) {
-            text(out.u8(DELETE), delete.table().toString());
-            bytes(out, delete.key());
+            out.u8(DELETE).text(delete.table().toString());
+            out.sized(delete.key());
         } else if (operation instanceof Operation.CreateTable create) {
-            text(out.u8(CREATE_TABLE), create.table().toString());
-            text(out, create.policy().toString());
+            out.u8(CREATE_TABLE).text(create.table().toString());
+            out.text(create.policy().toString());
             out.u8(create.erasable() ? 1 : 0);
         } else if (operation instanceof Operation.AlterTable alter) {
-            text(out.u8(ALTER_TABLE), alter.table().toString());
+            out.u8(ALTER_TABLE).text(alter.table().toString());
             out.u8(alter.erasable() ? 1 : 0);
         } else if (operation instanceof Operation.AddKey add) {
-            text(out.u8(ADD_KEY), add.key().toString());
-            text(out, add.node());
+            out.u8(ADD_KEY).text(add.key().toString());
+            out.text(add.node());
         } else if (operation instanceof Operation.RetireKey retire) {
-            text(out.u8(RETIRE_KEY), retire.key().toString());
-            text(out, retire.node());
+            out.u8(RETIRE_KEY).text(retire.key().toString());
+            out.text(retire.node());
         } else if (operation instanceof Operation.Erase erase) {
-            text(out.u8(ERASE).i64(erase.sequence()), erase.reason());
+            out.u8(ERASE).i64(erase.sequence()).text(erase.reason());
         } else if (operation instanceof Operation.RaiseLevel raise) {
-            text(out.u8(RAISE_LEVEL).varint(raise.level()), raise.writer());
+            out.u8(RAISE_LEVEL).varint(raise.level()).text(raise.writer());
         } else if (operation instanceof Operation.EndTransaction end) {
-            text(out.u8(END_TRANSACTION), end.transaction());
+            out.u8(END_TRANSACTION).text(end.transaction());
             out.u8(end.committed() ? 1 : 0);
-            text(out, end.reason());
+            out.text(end.reason());
         } else if (operation instanceof Operation.CreateIndex create) {
-            text(
-                    out.u8(create.unique() ? CREATE_UNIQUE_INDEX : CREATE_INDEX),
-                    create.table().toString());
-            text(out, create.name());
-            text(out, create.fields());
+            out.u8(create.unique() ? CREATE_UNIQUE_INDEX : CREATE_INDEX)
+                    .text(create.table().toString());
+            out.text(create.name());
+            out.text(create.fields());
         } else if (operation instanceof Operation.DeleteIndex delete) {
-            text(out.u8(DELETE_INDEX), delete.table().toString());
-            text(out, delete.name());
+            out.u8(DELETE_INDEX).text(delete.table().toString());
+            out.text(delete.name());
+        } else {
+            writeOfShards(out, operation);
+        }
+    }
+
+    private static void writeOfShards(ByteWriter out, Operation operation) {
+        if (operation instanceof Operation.Prepare prepare) {
+            out.u8(PREPARE)
+                    .text(prepare.transaction())
+                    .bytes(prepare.home().toBytes())
+                    .i64(prepare.age());
+        } else if (operation instanceof Operation.Decide decide) {
+            out.u8(DECIDE).text(decide.transaction()).varint(decide.parts().size());
+            for (CommitRecord.Part part : decide.parts()) {
+                out.bytes(part.ledger().toBytes())
+                        .i64(part.prepared())
+                        .varint(part.entries())
+                        .bytes(part.digest().toBytes());
+            }
+        } else if (operation instanceof Operation.EndPart end) {
+            out.u8(END_PART).text(end.transaction()).i64(end.decision());
+        } else if (operation instanceof Operation.DeclareShards declare) {
+            out.u8(DECLARE_SHARDS).sized(declare.layout().encode());
         } else {
             writeAccess(out, operation);
         }
@@ -158,51 +186,43 @@ final class ProposalCodec {
 
     private static void writeAccess(ByteWriter out, Operation operation) {
         if (operation instanceof Operation.AddPrincipal add) {
-            text(out.u8(ADD_PRINCIPAL), add.principal().id());
-            text(out, add.principal().name());
+            out.u8(ADD_PRINCIPAL).text(add.principal().id());
+            out.text(add.principal().name());
             grants(out, add.principal().grants());
         } else if (operation instanceof Operation.ChangeGrants change) {
-            text(out.u8(CHANGE_GRANTS), change.principal());
+            out.u8(CHANGE_GRANTS).text(change.principal());
             grants(out, change.granted());
             grants(out, change.revoked());
         } else if (operation instanceof Operation.RemovePrincipal remove) {
-            text(out.u8(REMOVE_PRINCIPAL), remove.principal());
+            out.u8(REMOVE_PRINCIPAL).text(remove.principal());
         } else if (operation instanceof Operation.AddToken add) {
-            text(out.u8(ADD_TOKEN), add.token().principal());
-            text(out, add.token().id());
-            text(out, add.token().label());
+            out.u8(ADD_TOKEN).text(add.token().principal());
+            out.text(add.token().id());
+            out.text(add.token().label());
             out.i64(add.token().expiresAt());
         } else if (operation instanceof Operation.RevokeToken revoke) {
-            text(out.u8(REVOKE_TOKEN), revoke.principal());
-            text(out, revoke.token());
+            out.u8(REVOKE_TOKEN).text(revoke.principal());
+            out.text(revoke.token());
         } else if (operation instanceof Operation.SetPassword set) {
-            text(out.u8(SET_PASSWORD), set.principal());
+            out.u8(SET_PASSWORD).text(set.principal());
             out.varint(set.hash().rounds());
-            bytes(out, set.hash().salt());
-            bytes(out, set.hash().hash());
+            out.sized(set.hash().salt());
+            out.sized(set.hash().hash());
         } else if (operation instanceof Operation.SetToken set) {
-            text(out.u8(SET_TOKEN), set.principal());
-            text(out, set.token());
-            bytes(out, set.digest());
+            out.u8(SET_TOKEN).text(set.principal());
+            out.text(set.token());
+            out.sized(set.digest());
         } else {
             throw new IllegalArgumentException("no bytes are defined for " + operation);
         }
     }
 
-    private static void text(ByteWriter out, String text) {
-        bytes(out, text.getBytes(UTF_8));
-    }
-
-    private static void bytes(ByteWriter out, byte[] bytes) {
-        out.varint(bytes.length).bytes(bytes);
-    }
-
     private static void grants(ByteWriter out, List<Grant> grants) {
         out.varint(grants.size());
         for (Grant grant : grants) {
-            text(out, grant.role().toString());
+            out.text(grant.role().toString());
             TableName table = grant.table();
-            text(out, table == null ? "" : table.toString());
+            out.text(table == null ? "" : table.toString());
         }
     }
 
@@ -226,7 +246,7 @@ final class ProposalCodec {
     }
 
     private static Batch readBatch(ByteReader in) throws CorruptionException, MalformedException {
-        String author = text(in);
+        String author = in.text();
         int idLength = in.u8();
         byte @Nullable [] requestId = idLength == 0 ? null : in.bytes(idLength);
         int count = length(in);
@@ -236,9 +256,9 @@ final class ProposalCodec {
         for (int i = 0; i < count; i++) {
             int type = in.u8();
             if (type == UNCHANGED) {
-                conditions.add(new Condition.Unchanged(table(in), bytes(in), in.i64()));
+                conditions.add(new Condition.Unchanged(table(in), in.sized(), in.i64()));
             } else if (type == ABSENT) {
-                conditions.add(new Condition.Absent(table(in), bytes(in)));
+                conditions.add(new Condition.Absent(table(in), in.sized()));
             } else if (type == RANGE_UNCHANGED) {
                 conditions.add(new Condition.RangeUnchanged(
                         table(in), KeyRange.between(bound(in), bound(in)), in.i64(), in.i64()));
@@ -252,26 +272,30 @@ final class ProposalCodec {
 
     private static Operation readOperation(int type, ByteReader in) throws CorruptionException, MalformedException {
         return switch (type) {
-            case PUT -> new Operation.Put(table(in), bytes(in), bytes(in), in.i64());
-            case DELETE -> new Operation.Delete(table(in), bytes(in));
-            case CREATE_TABLE -> new Operation.CreateTable(table(in), TablePolicy.parse(text(in)), in.u8() == 1);
+            case PUT -> new Operation.Put(table(in), in.sized(), in.sized(), in.i64());
+            case DELETE -> new Operation.Delete(table(in), in.sized());
+            case CREATE_TABLE -> new Operation.CreateTable(table(in), TablePolicy.parse(in.text()), in.u8() == 1);
             case ALTER_TABLE -> new Operation.AlterTable(table(in), in.u8() == 1);
-            case ADD_KEY -> new Operation.AddKey(VerifierKey.parse(text(in)), text(in));
-            case RETIRE_KEY -> new Operation.RetireKey(VerifierKey.parse(text(in)), text(in));
-            case ERASE -> new Operation.Erase(in.i64(), text(in));
-            case RAISE_LEVEL -> new Operation.RaiseLevel(length(in), text(in));
-            case END_TRANSACTION -> new Operation.EndTransaction(text(in), in.u8() == 1, text(in));
-            case CREATE_INDEX -> new Operation.CreateIndex(table(in), text(in), text(in), false);
-            case CREATE_UNIQUE_INDEX -> new Operation.CreateIndex(table(in), text(in), text(in), true);
-            case DELETE_INDEX -> new Operation.DeleteIndex(table(in), text(in));
-            case ADD_PRINCIPAL -> new Operation.AddPrincipal(Principal.of(text(in), text(in), grants(in)));
-            case CHANGE_GRANTS -> new Operation.ChangeGrants(text(in), grants(in), grants(in));
-            case REMOVE_PRINCIPAL -> new Operation.RemovePrincipal(text(in));
-            case ADD_TOKEN -> new Operation.AddToken(new ApiToken(text(in), text(in), text(in), in.i64(), true));
-            case REVOKE_TOKEN -> new Operation.RevokeToken(text(in), text(in));
+            case ADD_KEY -> new Operation.AddKey(VerifierKey.parse(in.text()), in.text());
+            case RETIRE_KEY -> new Operation.RetireKey(VerifierKey.parse(in.text()), in.text());
+            case ERASE -> new Operation.Erase(in.i64(), in.text());
+            case RAISE_LEVEL -> new Operation.RaiseLevel(length(in), in.text());
+            case END_TRANSACTION -> new Operation.EndTransaction(in.text(), in.u8() == 1, in.text());
+            case CREATE_INDEX -> new Operation.CreateIndex(table(in), in.text(), in.text(), false);
+            case CREATE_UNIQUE_INDEX -> new Operation.CreateIndex(table(in), in.text(), in.text(), true);
+            case DELETE_INDEX -> new Operation.DeleteIndex(table(in), in.text());
+            case PREPARE -> new Operation.Prepare(in.text(), LedgerId.of(in.bytes(LedgerId.LENGTH)), in.i64());
+            case DECIDE -> new Operation.Decide(in.text(), parts(in));
+            case END_PART -> new Operation.EndPart(in.text(), in.i64());
+            case DECLARE_SHARDS -> new Operation.DeclareShards(ShardLayout.parse(in.sized()));
+            case ADD_PRINCIPAL -> new Operation.AddPrincipal(Principal.of(in.text(), in.text(), grants(in)));
+            case CHANGE_GRANTS -> new Operation.ChangeGrants(in.text(), grants(in), grants(in));
+            case REMOVE_PRINCIPAL -> new Operation.RemovePrincipal(in.text());
+            case ADD_TOKEN -> new Operation.AddToken(new ApiToken(in.text(), in.text(), in.text(), in.i64(), true));
+            case REVOKE_TOKEN -> new Operation.RevokeToken(in.text(), in.text());
             case SET_PASSWORD ->
-                new Operation.SetPassword(text(in), PasswordHash.kept(length(in), bytes(in), bytes(in)));
-            case SET_TOKEN -> new Operation.SetToken(text(in), text(in), bytes(in));
+                new Operation.SetPassword(in.text(), PasswordHash.kept(length(in), in.sized(), in.sized()));
+            case SET_TOKEN -> new Operation.SetToken(in.text(), in.text(), in.sized());
             default ->
                 throw in.corrupt(
                         0,
@@ -283,24 +307,25 @@ final class ProposalCodec {
         return in.varint(Integer.MAX_VALUE, "a length");
     }
 
-    private static byte[] bytes(ByteReader in) throws CorruptionException {
-        return in.bytes(length(in));
-    }
-
-    private static String text(ByteReader in) throws CorruptionException {
-        return new String(bytes(in), UTF_8);
+    private static List<CommitRecord.Part> parts(ByteReader in) throws CorruptionException {
+        List<CommitRecord.Part> parts = new ArrayList<>();
+        for (int left = length(in); left > 0; left--) {
+            parts.add(new CommitRecord.Part(
+                    LedgerId.of(in.bytes(LedgerId.LENGTH)), in.i64(), length(in), Hash.of(in.bytes(Hash.LENGTH))));
+        }
+        return parts;
     }
 
     private static TableName table(ByteReader in) throws CorruptionException {
-        return TableName.of(text(in));
+        return TableName.of(in.text());
     }
 
     private static List<Grant> grants(ByteReader in) throws CorruptionException {
         int count = length(in);
         List<Grant> grants = new ArrayList<>(Math.min(count, Principal.GRANTS_MAX));
         for (int i = 0; i < count; i++) {
-            Role role = Role.parse(text(in));
-            String table = text(in);
+            Role role = Role.parse(in.text());
+            String table = in.text();
             grants.add(new Grant(role, table.isEmpty() ? null : TableName.of(table)));
         }
         return grants;

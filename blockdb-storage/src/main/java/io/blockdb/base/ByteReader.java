@@ -1,5 +1,7 @@
 package io.blockdb.base;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -111,6 +113,16 @@ public final class ByteReader {
     public byte[] bytes(int length) throws CorruptionException {
         int from = take(length);
         return Arrays.copyOfRange(array, from, from + length);
+    }
+
+    /** A copy of what {@link ByteWriter#sized} has written. */
+    public byte[] sized() throws CorruptionException {
+        return bytes(varint(Integer.MAX_VALUE, "a length"));
+    }
+
+    /** What {@link ByteWriter#text} has written. */
+    public String text() throws CorruptionException {
+        return new String(sized(), UTF_8);
     }
 
     /** Skips {@code length} bytes, and returns the index of the first in the array. */

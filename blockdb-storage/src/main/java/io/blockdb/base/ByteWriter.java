@@ -1,5 +1,7 @@
 package io.blockdb.base;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -94,6 +96,16 @@ public final class ByteWriter {
         int at = grow(length);
         System.arraycopy(source, offset, array, at, length);
         return this;
+    }
+
+    /** Writes the length of {@code source} as a {@link #varint}, and then all of it. */
+    public ByteWriter sized(byte[] source) {
+        return varint(source.length).bytes(source);
+    }
+
+    /** Writes the UTF-8 of a text as {@link #sized} does. */
+    public ByteWriter text(String text) {
+        return sized(text.getBytes(UTF_8));
     }
 
     /** Writes {@code count} zero bytes. */

@@ -22,6 +22,9 @@ public final class TableName implements Comparable<TableName> {
     /** The table of password hashes and token digests. */
     private static final String CREDENTIALS = "_credentials";
 
+    /** The table of what transactions have prepared, and may never commit. */
+    private static final String PARTS = "_parts";
+
     private final String name;
     /** UTF-8 of the name and a zero byte: the prefix of the table's index keys. */
     private final byte[] indexPrefix;
@@ -85,7 +88,7 @@ public final class TableName implements Comparable<TableName> {
      * cluster.
      */
     public boolean isWithheld() {
-        return isSystem() && name.equals(CREDENTIALS);
+        return isSystem() && (name.equals(CREDENTIALS) || name.equals(PARTS));
     }
 
     /** Length of the name in bytes of UTF-8. */

@@ -156,6 +156,13 @@ public final class Batch {
                 clientOperations++;
                 bytes += delete.key().length;
                 leaves += EntryLeaf.encodedLength(authorUtf8.length, delete.table(), 0);
+            } else if (operation instanceof Operation.Prepare) {
+                // The part stores each key once more, and the table of each condition for both ends of its range.
+                leaves += leaves + bytes + COMMITTED_ENTRY_BYTES * (1L + conditions.size());
+            } else if (operation instanceof Operation.Decide decide) {
+                leaves += COMMITTED_ENTRY_BYTES * (1L + decide.parts().size());
+            } else if (operation instanceof Operation.EndPart) {
+                leaves += COMMITTED_ENTRY_BYTES; // The rules limit what parts add to a block.
             } else {
                 boolean committed = operation instanceof Operation.EndTransaction end && end.committed();
                 leaves += committed ? COMMITTED_ENTRY_BYTES : SYSTEM_ENTRY_BYTES;

@@ -73,6 +73,7 @@ public final class BlockDb implements AutoCloseable {
     private final BlockInfos blocks;
     private final Views views;
     private final Transactions transactions;
+    private final ShardLedger shard;
     private final FieldIndexes fieldIndexes;
     private final List<String> recoveryNotes;
     private final AtomicBoolean closed = new AtomicBoolean();
@@ -91,6 +92,7 @@ public final class BlockDb implements AutoCloseable {
         this.blocks = new BlockInfos(engine);
         this.views = new Views(engine, clock, blocks);
         this.transactions = new Transactions(views::snapshot, engine.catalog(), writes, engine.timings());
+        this.shard = new ShardLedger(engine, views, writes);
         this.erasing = new Erasing(engine, directory, options.environment().fileSystem());
         this.fieldIndexes = new FieldIndexes(directory, options, engine);
         engine.begin(fieldIndexes);
@@ -218,6 +220,12 @@ public final class BlockDb implements AutoCloseable {
     public Transactions transactions() {
         checkOpen();
         return transactions;
+    }
+
+    /** This database as a shard of a cluster. Programs that embed a database do not need it. */
+    public ShardLedger shard() {
+        checkOpen();
+        return shard;
     }
 
     /**
@@ -362,7 +370,7 @@ public final class BlockDb implements AutoCloseable {
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
         checkOpen();
         erasing.check(table, key, sequence);
-        return writes.system(List.of(new Operation.Erase(sequence, reason)), author);
+        return writes.system(shard.erasuresOf(sequence, reason), author);
     }
 
     /**
@@ -374,7 +382,9 @@ public final class BlockDb implements AutoCloseable {
      */
     public void awaitErased(Commit erasure) throws IOException {
         checkOpen();
-        engine.index().erasures().await(erasure.sequence());
+        for (int i = 0; i < erasure.entries(); i++) {
+            engine.index().erasures().await(erasure.sequence() + i);
+        }
     }
 
     /**

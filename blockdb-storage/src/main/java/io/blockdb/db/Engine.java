@@ -9,8 +9,11 @@ import io.blockdb.base.Position;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.rules.BatchDecider;
 import io.blockdb.db.rules.Catalog;
+import io.blockdb.db.rules.OpenParts;
 import io.blockdb.db.rules.ScannedErasures;
+import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.Standing;
 import io.blockdb.db.rules.VerifiedBlock;
 import io.blockdb.ledger.BlockEntry;
@@ -44,6 +47,7 @@ public final class Engine {
     private final BlockIndexer indexer;
     private final Catalog catalog;
     private final LastBlock lastBlock;
+    private final OpenParts openParts;
     private final boolean readOnly;
     private final Timings timings;
     private final Lock commitLock;
@@ -90,6 +94,7 @@ public final class Engine {
         this.commitLock = index.commitLock();
         this.catalog = catalog;
         this.lastBlock = new LastBlock(ledger);
+        this.openParts = new OpenParts(index, ledger);
         this.level = level;
         this.ledgerId = ledgerId;
         this.readOnly = readOnly;
@@ -230,7 +235,7 @@ public final class Engine {
                 before,
                 ledgerId,
                 new Standing(index, before == null ? null : ledger, lastBlock, before == null ? 0 : before.entries()));
-        Decider decider = block.decide(catalog, unique, level);
+        BatchDecider decider = block.decide(catalog, unique, openParts, level);
         timings.record(Timings.Stage.DECIDE, begin);
         // Read before the append: a read that fails must change nothing.
         List<@Nullable BlockHeader> earlier = block.earlierBlocks(lastBlock);
@@ -240,6 +245,9 @@ public final class Engine {
             ledgerId = appended.header().ledgerId();
             decider.tablesChanged().forEach(catalog::put);
             level = decider.level();
+            if (level >= ShardsTable.LEVEL) {
+                openParts.remember(headAfterAppend().entries(), decider.openParts());
+            }
         }
         appliedPosition = proposal.position();
         publication.add(proposal.position(), ledger.head());
@@ -259,11 +267,7 @@ public final class Engine {
     }
 
     private LedgerPoint headAfterAppend() {
-        LedgerPoint head = ledger.head();
-        if (head == null) {
-            throw new IllegalStateException("a ledger without a head after an append");
-        }
-        return head;
+        return Objects.requireNonNull(ledger.head(), "a ledger without a head after an append");
     }
 
     /**
@@ -409,13 +413,8 @@ public final class Engine {
     public void requireWhole() throws CorruptionException {
         CorruptionException behind = damage;
         if (behind != null) {
-            throw unreadable(behind);
+            throw View.unreadable(behind);
         }
-    }
-
-    /** The exception for a read whose answer may be in the damaged part of the ledger. */
-    static CorruptionException unreadable(CorruptionException damage) {
-        return damage.toldAs("the ledger is damaged here, and the answer may be after the damage: " + damage.reason());
     }
 
     /** Whether {@link #requireWhole} returns normally. */
@@ -520,6 +519,10 @@ public final class Engine {
 
     Ledger ledger() {
         return ledger;
+    }
+
+    OpenParts openParts() {
+        return openParts;
     }
 
     Catalog catalog() {

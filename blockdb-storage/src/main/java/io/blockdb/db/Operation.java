@@ -4,8 +4,12 @@ import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
+import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.proof.CommitRecord;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -88,11 +92,67 @@ public sealed interface Operation {
 
         /** @throws IllegalArgumentException if the id or the reason is not valid */
         public EndTransaction {
+            checkId(transaction);
+            SystemTables.checkText("reason", reason);
+        }
+
+        private static void checkId(String transaction) {
             if (!ID.matcher(transaction).matches()) {
                 throw new IllegalArgumentException(
                         "the id of a transaction must have 1 to 128 printable ASCII characters without spaces");
             }
-            SystemTables.checkText("reason", reason);
+        }
+    }
+
+    /** Makes this ledger one of the shards of a cluster. That is final. */
+    record DeclareShards(ShardLayout layout) implements Operation {}
+
+    /** A step of two-phase commit. It is the last operation of its batch. */
+    sealed interface Step extends Operation {
+        /** The id of the transaction, as in {@link EndTransaction}. */
+        String transaction();
+    }
+
+    /**
+     * Opens a part: the other operations of the batch are decided and stored, but take no effect yet.
+     *
+     * @param home the ledger that will decide the transaction
+     * @param age when the transaction first began, in microseconds since the Unix epoch
+     */
+    record Prepare(String transaction, LedgerId home, long age) implements Step {
+        /** @throws IllegalArgumentException if the id is not valid */
+        public Prepare {
+            EndTransaction.checkId(transaction);
+        }
+    }
+
+    /** Commits a transaction in its home ledger, with the other operations of the batch. All parts must be open. */
+    record Decide(String transaction, List<CommitRecord.Part> parts) implements Step {
+        /** @throws IllegalArgumentException if the id is not valid, or if there are too many parts */
+        public Decide {
+            EndTransaction.checkId(transaction);
+            parts = List.copyOf(parts);
+            if (parts.size() >= ShardLayout.SHARDS_MAX) {
+                throw new IllegalArgumentException("a transaction cannot have " + parts.size() + " parts");
+            }
+        }
+    }
+
+    /**
+     * Ends a part. It is the only operation of its batch.
+     *
+     * @param decision sequence of the decision to commit, in the home ledger; {@link #ABORTED} if there never will be one
+     */
+    record EndPart(String transaction, long decision) implements Step {
+        /** In place of a decision: the part writes nothing. */
+        public static final long ABORTED = -1;
+
+        /** @throws IllegalArgumentException if the id or the decision is not valid */
+        public EndPart {
+            EndTransaction.checkId(transaction);
+            if (decision < ABORTED || decision > EntryLeaf.NUMBER_MAX) {
+                throw new IllegalArgumentException(decision + " is no sequence of a decision");
+            }
         }
     }
 

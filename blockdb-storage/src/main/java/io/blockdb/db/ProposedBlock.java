@@ -8,6 +8,8 @@ import io.blockdb.db.index.LastBlock;
 import io.blockdb.db.rules.BatchDecider;
 import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.Genesis;
+import io.blockdb.db.rules.OpenParts;
+import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.Standing;
 import io.blockdb.db.rules.UniqueIndexes;
 import io.blockdb.ledger.BlockEntry;
@@ -45,8 +47,10 @@ final class ProposedBlock {
     }
 
     /** Decides all batches. The result tells which tables and which level they leave. */
-    Decider decide(Catalog catalog, UniqueIndexes unique, int level) throws IOException {
-        Decider decider = new BatchDecider(standing, catalog, unique, level, ledgerId, timestamp, proposal.timestamp());
+    BatchDecider decide(Catalog catalog, UniqueIndexes unique, OpenParts parts, int level) throws IOException {
+        List<OpenPart> open = level < ShardsTable.LEVEL ? List.of() : parts.at(before.entries());
+        BatchDecider decider =
+                new BatchDecider(standing, catalog, unique, open, level, ledgerId, timestamp, proposal.timestamp());
         for (Batch batch : proposal.batches()) {
             String unfit = timestamp > EntryLeaf.NUMBER_MAX
                     ? "the proposal's time " + timestamp

@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.find.FieldRange;
+import io.blockdb.db.find.Matcher;
 import io.blockdb.db.find.SortField;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -136,6 +137,22 @@ public final class Query {
     /** Whether the entries are only counted. */
     public boolean isCounting() {
         return counting;
+    }
+
+    /**
+     * The hit for an entry that was read without a search, or null if this query does not find it. Positions of such hits
+     * compare with each other, and with those of a search if the query has an order.
+     */
+    public Hits.@Nullable Hit match(Revision entry) {
+        byte[] value = entry.value();
+        byte[] place = value == null ? null : new Matcher(ranges, sortFields).place(value);
+        return place == null
+                ? null
+                : new Hits.Hit(
+                        entry.key(),
+                        entry.sequence(),
+                        SearchPosition.ofOrder(SearchPosition.joined(place, entry.key())),
+                        entry);
     }
 
     List<FieldRange> ranges() {

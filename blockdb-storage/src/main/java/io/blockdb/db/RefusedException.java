@@ -53,7 +53,9 @@ public class RefusedException extends RuntimeException {
         /** The operation is not allowed for clients, or exceeds a limit of the ledger. */
         INVALID,
         /** Another key has the same values in the fields of a unique index. */
-        DUPLICATE_VALUE
+        DUPLICATE_VALUE,
+        /** A transaction over several shards holds a key or a table: see {@link LockedException}. */
+        LOCKED
     }
 
     private final Reason reason;

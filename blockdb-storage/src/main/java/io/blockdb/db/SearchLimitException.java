@@ -4,7 +4,8 @@ package io.blockdb.db;
 public final class SearchLimitException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
-    SearchLimitException(String message) {
+    /** Creates it with a message that names the limit. */
+    public SearchLimitException(String message) {
         super(message);
     }
 }

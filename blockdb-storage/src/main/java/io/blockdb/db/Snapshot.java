@@ -32,12 +32,12 @@ public final class Snapshot {
     }
 
     /** Sequence of the newest entry of a key, even if it is a delete or has expired; -1 if there is none. */
-    long newestSequence(TableName table, byte[] key) throws IOException {
+    public long newestSequence(TableName table, byte[] key) throws IOException {
         return view.newestSequence(table, key);
     }
 
     /** When the snapshot was taken, in microseconds since the Unix epoch. It hides what had expired at that time. */
-    long timeMicros() {
+    public long timeMicros() {
         return view.timeMicros();
     }
 

@@ -460,7 +460,7 @@ public final class Transaction implements AutoCloseable {
             return null;
         }
         if (commit != null) {
-            batch.end(commit);
+            batch.add(commit);
         }
         reads.forEach((table, key, sequence) -> batch.expect(condition(table, key, sequence)));
         for (TransactionScan scan : scans) {

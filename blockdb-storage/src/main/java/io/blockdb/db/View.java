@@ -58,11 +58,16 @@ final class View {
         this.missing = missing;
     }
 
+    /** The exception for a read whose answer may be in the damaged part of the ledger. */
+    static CorruptionException unreadable(CorruptionException damage) {
+        return damage.toldAs("the ledger is damaged here, and the answer may be after the damage: " + damage.reason());
+    }
+
     /** Throws if the answer may be after the damage of the ledger. */
     void checkComplete() throws CorruptionException {
         CorruptionException behind = missing;
         if (behind != null) {
-            throw Engine.unreadable(behind);
+            throw unreadable(behind);
         }
     }
 

@@ -75,9 +75,9 @@ public final class WriteBatch {
         return expect(new Condition.RangeUnchanged(table, range, snapshot.sequence(), snapshot.timeMicros()));
     }
 
-    /** Adds the record of a transaction's end. */
-    WriteBatch end(Operation.EndTransaction end) {
-        operations.add(end);
+    /** Adds any operation, also one on a system table. */
+    WriteBatch add(Operation operation) {
+        operations.add(operation);
         return this;
     }
 
@@ -126,7 +126,8 @@ public final class WriteBatch {
         return Collections.unmodifiableList(conditions);
     }
 
-    String author() {
+    /** The author, or an empty string. */
+    public String author() {
         return author;
     }
 

@@ -269,7 +269,7 @@ public final class ProofExportChecker {
             problem = value == null ? null : "a delete has no value";
             deletes++;
         } else if (value == null || salt == null) {
-            if (leaf.saltLength() == 0) {
+            if (leaf.saltLength() == 0 && !leaf.table().isWithheld()) {
                 problem = "the value is missing, and without a salt it cannot have been erased";
             }
             if (!leaf.table().isWithheld()) {

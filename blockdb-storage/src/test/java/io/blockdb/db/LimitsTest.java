@@ -154,6 +154,7 @@ class LimitsTest {
                 standing,
                 engine.engine.catalog(),
                 new UniqueLookup(engine.engine),
+                List.of(),
                 1,
                 EngineFixture.ID,
                 EngineFixture.BEGIN,

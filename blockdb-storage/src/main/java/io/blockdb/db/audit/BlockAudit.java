@@ -169,8 +169,11 @@ final class BlockAudit {
             problem = leaf.kind() != EntryLeaf.KIND_PUT || leaf.saltLength() == 0 || leaf.expiresAt() != 0
                     ? "is not a put with a salt: it deletes, expires or has no salt"
                     : null;
-        } else if (SystemTables.KNOWN.contains(table) || table.equals(SystemTables.TRANSACTIONS)) {
-            audited.changesRules |= !table.equals(SystemTables.TRANSACTIONS);
+        } else if (table.equals(SystemTables.PARTS)) {
+            audited.changesRules = true;
+            problem = leaf.kind() != EntryLeaf.KIND_PUT || leaf.expiresAt() != 0 ? "deletes or expires" : null;
+        } else if (SystemTables.KNOWN.contains(table)) {
+            audited.changesRules = true;
             problem = leaf.kind() != EntryLeaf.KIND_PUT || leaf.saltLength() != 0 || leaf.expiresAt() != 0
                     ? "is not a plain put: it deletes, expires or has a salt"
                     : null;

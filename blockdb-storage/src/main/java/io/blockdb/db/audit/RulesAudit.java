@@ -97,6 +97,7 @@ final class RulesAudit {
     /** Checks entry by entry, because the rules change within the block. */
     private void addInOrder(LedgerBlock block) throws IOException {
         history.ledgerId = block.header().ledgerId();
+        history.batch.clear();
         for (int i = 0; i < block.entryCount(); i++) {
             EntryLeaf leaf;
             StoredValue value;
@@ -118,6 +119,11 @@ final class RulesAudit {
                 }
             } else {
                 addSystemEntry(block, i, leaf, value.isErased() ? null : value.value());
+            }
+            if (leaf.joined()) {
+                history.batch.add(leaf);
+            } else {
+                history.batch.clear();
             }
         }
     }

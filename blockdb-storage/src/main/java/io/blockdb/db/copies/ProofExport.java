@@ -117,7 +117,7 @@ public final class ProofExport {
             String value = "null";
             String salt = "null";
             EntryLeaf leaf = block.leaf(i);
-            boolean withheld = leaf.isOf(SystemTables.CREDENTIALS);
+            boolean withheld = leaf.isOf(SystemTables.CREDENTIALS) || leaf.isOf(SystemTables.PARTS);
             if (leaf.kind() == EntryLeaf.KIND_PUT && !withheld && !erased.contains(sequence)) {
                 StoredValue stored = block.value(i);
                 if (stored.isErased()) {

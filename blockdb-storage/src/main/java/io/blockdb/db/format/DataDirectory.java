@@ -64,6 +64,7 @@ public final class DataDirectory implements Closeable {
             QUARANTINE,
             TREE,
             "raft",
+            "shards",
             "PROBE",
             KnownBackups.FILE_NAME,
             KnownBackups.TEMPORARY_NAME,

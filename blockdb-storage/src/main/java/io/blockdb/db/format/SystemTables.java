@@ -30,9 +30,12 @@ public final class SystemTables {
     public static final TableName CREDENTIALS = TableName.of("_credentials");
     public static final TableName TRANSACTIONS = TableName.of("_tx");
     public static final TableName INDEXES = TableName.of("_indexes");
+    public static final TableName SHARDS = TableName.of("_shards");
+    public static final TableName PARTS = TableName.of("_parts");
 
     /** The tables whose entries change the rules for later entries. */
-    public static final Set<TableName> KNOWN = Set.of(FORMAT, KEYS, TABLES, ERASURES, PRINCIPALS, CREDENTIALS, INDEXES);
+    public static final Set<TableName> KNOWN =
+            Set.of(FORMAT, KEYS, TABLES, ERASURES, PRINCIPALS, CREDENTIALS, INDEXES, SHARDS, TRANSACTIONS);
 
     public static final int REQUEST_ID_LENGTH_MAX = 128;
 

@@ -15,7 +15,9 @@ public final class AllSystemTables {
             new PrincipalsTable(),
             new CredentialsTable(),
             new TransactionsTable(),
-            new IndexesTable());
+            new IndexesTable(),
+            new ShardsTable(),
+            new PartsTable());
 
     private AllSystemTables() {}
 

@@ -7,6 +7,7 @@ import io.blockdb.db.Decider;
 import io.blockdb.db.Decider.Finding;
 import io.blockdb.db.Decision;
 import io.blockdb.db.DuplicateKeyException;
+import io.blockdb.db.OpenPart;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Planned;
 import io.blockdb.db.RefusedException;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  * <li>Check the request id. If it is in {@code _requests} and has not expired, the batch must be the same as the
  *   earlier one and gets the same answer. Otherwise it is refused.
+ * <li>Check that no open part is in the way ({@link PartRules}).
  * <li>Check the conditions. They are read at the time of the proposal, as everything else. If one does not hold, the
  *   batch is refused.
  * <li>Compare each operation with the existing entries. It adds an entry, or it matches an existing entry, or it is
@@ -45,6 +47,7 @@ public final class BatchDecider implements Decider {
     private final Standing standing;
     private final SystemRules systemRules;
     private final ConditionRules conditions;
+    private final PartRules parts;
     private final UniqueIndexes indexes;
     private final long timestamp;
     private final long now;
@@ -62,6 +65,7 @@ public final class BatchDecider implements Decider {
             Standing standing,
             Catalog catalog,
             UniqueIndexes indexes,
+            List<OpenPart> open,
             int level,
             @Nullable LedgerId ledgerId,
             long timestamp,
@@ -69,6 +73,7 @@ public final class BatchDecider implements Decider {
         this.standing = standing;
         this.systemRules = new SystemRules(standing, catalog, level, ledgerId);
         this.conditions = new ConditionRules(standing, now);
+        this.parts = new PartRules(standing, systemRules, open);
         this.timestamp = timestamp;
         this.now = now;
         this.indexes = indexes;
@@ -77,6 +82,11 @@ public final class BatchDecider implements Decider {
     @Override
     public List<TableInfo> tablesChanged() {
         return systemRules.tablesChanged();
+    }
+
+    /** The parts that are open after the batches so far. */
+    public List<OpenPart> openParts() {
+        return parts.open();
     }
 
     @Override
@@ -95,11 +105,17 @@ public final class BatchDecider implements Decider {
         systemRules.begin();
         boolean accepted = false;
         try {
-            Decision repeated = decideRequest(batch);
-            if (repeated == null) {
-                conditions.check(batch.conditions());
+            Operation.Step step =
+                    batch.operations().get(batch.operations().size() - 1) instanceof Operation.Step last ? last : null;
+            Decision decision = step == null ? null : parts.begin(batch, step);
+            if (decision == null) {
+                decision = decideRequest(batch);
             }
-            Decision decision = repeated != null ? repeated : decideOperations(batch);
+            if (decision == null) {
+                parts.checkUnlocked(batch);
+                conditions.check(batch.conditions());
+                decision = decideOperations(batch, step);
+            }
             accepted = decision instanceof Decision.Added;
             return decision;
         } catch (RefusedException e) {
@@ -156,14 +172,14 @@ public final class BatchDecider implements Decider {
         return planned != null && entry.says(planned.kind(), planned.table(), planned.key(), planned.value());
     }
 
-    private Decision decideOperations(Batch batch) throws IOException {
+    private Decision decideOperations(Batch batch, Operation.@Nullable Step step) throws IOException {
         List<Operation> operations = batch.operations();
         List<Planned> added = new ArrayList<>(operations.size() + 1);
         List<Integer> standingOperations = new ArrayList<>(0);
         List<Long> sequences = new ArrayList<>(0);
         List<Integer> duplicates = new ArrayList<>(0);
         checkKeysOnce(operations);
-        for (int i = 0; i < operations.size(); i++) {
+        for (int i = 0; i < operations.size() - (step == null ? 0 : 1); i++) {
             Finding finding = find(batch, i, added);
             if (finding == null) {
                 duplicates.add(i);
@@ -177,15 +193,21 @@ public final class BatchDecider implements Decider {
         if (!duplicates.isEmpty()) {
             throw new DuplicateKeyException(duplicates, duplicateMessage(operations, duplicates));
         }
-        if (added.isEmpty()) {
+        if (added.isEmpty() && step == null) {
             return standsThere(standingOperations, sequences);
         }
         if (!standingOperations.isEmpty()) {
             throw partlyStored(standingOperations);
         }
+        if (step instanceof Operation.Prepare prepare) {
+            return parts.prepare(batch, prepare, added);
+        }
+        if (step instanceof Operation.Decide decide) {
+            added.add(PartRules.decision(batch, decide, added));
+        }
         int entries = added.size();
         addRequest(batch, added);
-        checkSequences(added.size());
+        standing.checkRoom(added.size());
         checkUnique(added);
         return new Decision.Added(standing.accept(batch.authorUtf8(), added), entries);
     }
@@ -214,16 +236,6 @@ public final class BatchDecider implements Decider {
                 SystemTables.requestKey(batch.author(), requestId), timestamp + SystemTables.REQUEST_LIFETIME_MICROS));
     }
 
-    private void checkSequences(int entries) {
-        long next = standing.nextSequence();
-        if (next > EntryLeaf.NUMBER_MAX + 1 - entries) {
-            throw new RefusedException(
-                    Reason.INVALID,
-                    List.of(),
-                    "the ledger is full: it holds " + next + " entries, and " + entries + " more would be over 2^53");
-        }
-    }
-
     private static void checkKeysOnce(List<Operation> operations) {
         if (operations.size() == 1) {
             return;
@@ -242,7 +254,7 @@ public final class BatchDecider implements Decider {
         }
     }
 
-    private static Standing.KeyOf keyOf(Operation operation) {
+    static Standing.KeyOf keyOf(Operation operation) {
         if (operation instanceof Operation.Put put) {
             return new Standing.KeyOf(put.table(), put.key());
         }

@@ -4,10 +4,14 @@ import io.blockdb.access.ApiToken;
 import io.blockdb.access.Principal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.db.OpenPart;
+import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.VerifierKey;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -54,6 +58,14 @@ public final class History {
 
     /** For each principal, its credentials with their newest sequence. */
     final Map<String, Map<String, Long>> credentials = new HashMap<>();
+
+    /** The entries of the current batch before the current one. */
+    public final List<EntryLeaf> batch = new ArrayList<>();
+
+    /** The open parts, by the id of their transaction. */
+    final Map<String, OpenPart> parts = new HashMap<>();
+
+    boolean hasLayout;
 
     /** Id of the ledger, as the header of the current block states it. */
     @Nullable

@@ -146,6 +146,12 @@ public final class IndexesTable extends SystemTable {
                             ? "table '" + create.table() + "' is BlockDB's own"
                             : "there is no table '" + create.table() + "'; create it first");
         }
+        if (create.unique() && question.hasEntries(SystemTables.SHARDS)) {
+            throw question.refuse(
+                    Reason.INVALID,
+                    "a cluster with shards has no unique indexes, because no ledger sees all keys;"
+                            + " write the value as a key of another table in the same batch");
+        }
         if (create.unique() && question.hasEntries(create.table())) {
             throw question.refuse(
                     Reason.INDEX_CONFLICT,

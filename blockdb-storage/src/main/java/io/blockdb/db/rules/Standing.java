@@ -4,7 +4,9 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
+import io.blockdb.db.Batch;
 import io.blockdb.db.Planned;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexValue;
@@ -111,6 +113,17 @@ public final class Standing {
     /** The sequence that the next accepted entry gets. */
     long nextSequence() {
         return firstSequence + planned.size();
+    }
+
+    /** @throws RefusedException if the sequences of more entries would be too large */
+    void checkRoom(int entries) {
+        long next = nextSequence();
+        if (next > EntryLeaf.NUMBER_MAX + 1 - entries) {
+            throw new RefusedException(
+                    RefusedException.Reason.INVALID,
+                    List.of(),
+                    "the ledger is full: it holds " + next + " entries, and " + entries + " more would be over 2^53");
+        }
     }
 
     /** The author of a planned entry. */
@@ -257,6 +270,16 @@ public final class Standing {
             throw new IllegalStateException("an entry that is neither planned nor indexed");
         }
         return value(indexed);
+    }
+
+    /** The value of an entry with its salt. */
+    StoredValue stored(Current current) throws IOException {
+        Planned entry = current.planned();
+        if (entry != null) {
+            return new StoredValue(entry.value(), entry.salt());
+        }
+        ValuePlace place = current.indexed() == null ? null : current.indexed().place();
+        return place == null ? new StoredValue(value(current), Batch.NO_SALT) : born().value(place);
     }
 
     private byte[] value(IndexValue indexed) throws IOException {

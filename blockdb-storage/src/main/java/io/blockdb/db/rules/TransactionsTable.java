@@ -1,12 +1,17 @@
 package io.blockdb.db.rules;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Decider.Finding;
+import io.blockdb.db.OpenPart;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.format.SystemTables;
+import io.blockdb.proof.CommitRecord;
+import io.blockdb.proof.DoneRecord;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -19,6 +24,7 @@ public final class TransactionsTable extends SystemTable {
 
     private static final String COMMITTED = "committed";
     private static final String ABORTED = "aborted";
+    private static final String DONE = "done";
 
     /**
      * A parsed entry.
@@ -36,10 +42,11 @@ public final class TransactionsTable extends SystemTable {
     public static Entry parse(byte[] value) throws CorruptionException {
         Map<String, String> fields = SystemTables.parse(value);
         String outcome = fields.get("outcome");
-        if (!COMMITTED.equals(outcome) && !ABORTED.equals(outcome)) {
-            throw new CorruptionException("_tx", 0, 0, "outcome: expected committed or aborted, found " + outcome);
+        if (!COMMITTED.equals(outcome) && !DONE.equals(outcome) && !ABORTED.equals(outcome)) {
+            throw new CorruptionException(
+                    "_tx", 0, 0, "outcome: expected committed, done or aborted, found " + outcome);
         }
-        return new Entry(COMMITTED.equals(outcome), fields.getOrDefault("reason", ""));
+        return new Entry(!ABORTED.equals(outcome), fields.getOrDefault("reason", ""));
     }
 
     /** The key of a transaction. */
@@ -54,7 +61,10 @@ public final class TransactionsTable extends SystemTable {
 
     @Override
     byte[] valueOf(Question question) {
-        Operation.EndTransaction end = (Operation.EndTransaction) question.operation();
+        return value((Operation.EndTransaction) question.operation());
+    }
+
+    static byte[] value(Operation.EndTransaction end) {
         return SystemTables.json(out -> {
             out.writeStringField("outcome", end.committed() ? COMMITTED : ABORTED);
             if (!end.committed()) {
@@ -84,11 +94,35 @@ public final class TransactionsTable extends SystemTable {
     @Override
     public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
             throws IOException {
-        if (value != null) {
-            Entry unused = parse(value);
+        if (history.level < LEVEL && history.isWhole) {
+            return "an outcome of a transaction needs level " + LEVEL + " of the rules, found " + history.level;
         }
-        return history.level < LEVEL && history.isWhole
-                ? "an outcome of a transaction needs level " + LEVEL + " of the rules, found " + history.level
-                : null;
+        String id = new String(leaf.key(), StandardCharsets.US_ASCII);
+        OpenPart part = history.parts.remove(id);
+        if (value == null || !parse(value).committed()) {
+            return null;
+        }
+        DoneRecord done = DoneRecord.parse(value);
+        if (part != null) {
+            boolean fits = done != null
+                    && done.equals(new DoneRecord(part.home(), done.decision(), part.sequence(), part.entries()));
+            return fits
+                    ? checkBatch(id, part.entries(), part.digest(), history)
+                    : "transaction " + id + " does not end the part that it has prepared";
+        }
+        if (done != null && history.isWhole) {
+            return "transaction " + id + " ends a part that is not open";
+        }
+        CommitRecord decision = CommitRecord.parse(value);
+        return decision == null ? null : checkBatch(id, decision.entries(), decision.digest(), history);
+    }
+
+    private static @Nullable String checkBatch(String id, int entries, Hash digest, History history) {
+        MerkleTree written = new MerkleTree();
+        history.batch.forEach(leaf -> written.append(leaf.hash()));
+        return written.size() == entries && written.root().equals(digest)
+                ? null
+                : "entries of transaction " + id + ": expected " + entries + " with digest " + digest + ", found "
+                        + written.size() + " with " + written.root();
     }
 }

@@ -2,7 +2,6 @@ package io.blockdb.db.signing;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
-import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
@@ -91,10 +90,10 @@ public final class Receipts {
         }
     }
 
-    /** The value, or null if the receipt has none: for a delete, an erased value, or a credential. */
+    /** The value, or null if the receipt has none: for a delete, an erased value, or a withheld one. */
     private @Nullable StoredValue value(LedgerBlock block, int index, EntryLeaf leaf, long sequence)
             throws IOException {
-        boolean withheld = leaf.isOf(SystemTables.CREDENTIALS);
+        boolean withheld = leaf.table().isWithheld();
         if (leaf.kind() == EntryLeaf.KIND_DELETE || withheld || (leaf.saltLength() > 0 && isErased(sequence))) {
             return null;
         }

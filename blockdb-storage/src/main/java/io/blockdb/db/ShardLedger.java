@@ -1,0 +1,196 @@
+package io.blockdb.db;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.ShardsTable;
+import io.blockdb.db.rules.TransactionsTable;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.BlockHeader;
+import io.blockdb.proof.CommitRecord;
+import io.blockdb.proof.DoneRecord;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.ShardLayout;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What two-phase commit needs of one ledger. The cluster's coordinator calls it; this class knows no other ledger and never
+ * waits for a lock.
+ *
+ * <p>Threading: any thread.
+ */
+public final class ShardLedger {
+    private final Engine engine;
+    private final Views views;
+    private final Writes writes;
+    private final LastBlock blocks;
+
+    /**
+     * A block that must not be read without an entry of another ledger.
+     *
+     * @param height the height of the block
+     * @param firstSequence the sequence of its first entry
+     * @param ledger the other ledger
+     * @param sequence the entry there: a prepared part, or a decision
+     */
+    public record Dependency(long height, long firstSequence, LedgerId ledger, long sequence) {}
+
+    ShardLedger(Engine engine, Views views, Writes writes) {
+        this.engine = engine;
+        this.views = views;
+        this.writes = writes;
+        this.blocks = new LastBlock(engine.ledger());
+    }
+
+    /** The shards that this ledger is one of, or null if it is no shard. */
+    public @Nullable ShardLayout layout() throws IOException {
+        byte[] value =
+                engine.level() < ShardsTable.LEVEL ? null : views.now().get(SystemTables.SHARDS, ShardsTable.key());
+        return value == null ? null : ShardsTable.parse(value);
+    }
+
+    /** Makes this ledger a shard. It must have no entries of clients. Repeating it writes nothing. */
+    public void declare(ShardLayout layout) throws IOException {
+        Commit unused = writes.system(
+                List.of(
+                        new Operation.RaiseLevel(ShardsTable.LEVEL, LevelTable.WRITER),
+                        new Operation.DeclareShards(layout)),
+                "");
+    }
+
+    /** The properties of a table, whether it was created or not. */
+    public TableInfo table(TableName name) {
+        return engine.catalog().of(name);
+    }
+
+    /**
+     * As {@link BlockDb#writeAsync}, for any operations. The future fails with a {@link LockedException} if an open part is in
+     * the way.
+     */
+    public CompletableFuture<Commit> write(
+            String author,
+            List<Operation> operations,
+            List<Condition> conditions,
+            byte @Nullable [] requestId,
+            Executor answers)
+            throws IOException {
+        WriteBatch batch = new WriteBatch().author(author);
+        operations.forEach(batch::add);
+        conditions.forEach(batch::expect);
+        return writes.writeAsync(requestId == null ? batch : batch.requestId(requestId), answers);
+    }
+
+    /** The parts that are open in a snapshot, in the order of the ledger. */
+    public List<OpenPart> open(Snapshot snapshot) throws IOException {
+        return engine.openParts().at(snapshot.sequence());
+    }
+
+    /** The part that the entry with a sequence has opened, also if it has ended. */
+    public OpenPart prepared(long sequence) throws IOException {
+        return engine.openParts().prepared(sequence);
+    }
+
+    /** The entry of a transaction in {@code _tx}, or null. */
+    public @Nullable Revision outcome(String transaction) throws IOException {
+        return views.now().find(SystemTables.TRANSACTIONS, TransactionsTable.key(transaction));
+    }
+
+    /** Sequence of the entry of a request id that has not expired, or -1. */
+    public long request(String author, byte[] requestId) throws IOException {
+        Revision request = views.now().find(SystemTables.REQUESTS, SystemTables.requestKey(author, requestId));
+        return request == null ? -1 : request.sequence();
+    }
+
+    /** The id of the transaction whose outcome is in one batch with an entry, or null. */
+    public @Nullable String transactionOf(long sequence) throws IOException {
+        LedgerBlock block = blocks.of(sequence);
+        int last = (int) (sequence - block.header().firstSequence());
+        while (block.leaf(last).joined()) {
+            last++;
+        }
+        EntryLeaf leaf = block.leaf(block.leaf(last).isOf(SystemTables.REQUESTS) ? last - 1 : last);
+        return leaf.isOf(SystemTables.TRANSACTIONS) ? new String(leaf.key(), UTF_8) : null;
+    }
+
+    /**
+     * Whether the entries from a sequence on are these puts and deletes. An erased value counts as equal.
+     *
+     * @param first the first of as many entries of one batch as there are operations
+     */
+    public boolean holds(long first, List<Operation> operations) throws IOException {
+        LedgerBlock block = blocks.of(first);
+        for (int i = 0; i < operations.size(); i++) {
+            int number = (int) (first + i - block.header().firstSequence());
+            EntryLeaf leaf = block.leaf(number);
+            boolean same = operations.get(i) instanceof Operation.Put put
+                    ? is(leaf, EntryLeaf.KIND_PUT, put.table(), put.key())
+                            && (engine.erasedBy(first + i, Long.MAX_VALUE) >= 0
+                                    || Arrays.equals(blocks.value(block, number).value(), put.value()))
+                    : operations.get(i) instanceof Operation.Delete delete
+                            && is(leaf, EntryLeaf.KIND_DELETE, delete.table(), delete.key());
+            if (!same) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean is(EntryLeaf leaf, int kind, TableName table, byte[] key) {
+        return leaf.kind() == kind && leaf.isOf(table) && Arrays.equals(leaf.key(), key);
+    }
+
+    /** The operations that erase a value, and its intention if a part has written it. */
+    List<Operation> erasuresOf(long sequence, String reason) throws IOException {
+        Operation value = new Operation.Erase(sequence, reason);
+        String transaction = engine.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
+        Revision outcome = transaction == null ? null : outcome(transaction);
+        DoneRecord done = outcome == null ? null : DoneRecord.parse(Objects.requireNonNull(outcome.value()));
+        return outcome == null || done == null
+                ? List.of(value)
+                : List.of(value, new Operation.Erase(done.prepared() - (outcome.sequence() - sequence), reason));
+    }
+
+    /** What the blocks from a sequence to the end of a snapshot need of other ledgers: for each block and ledger the newest entry. */
+    public List<Dependency> dependencies(long from, Snapshot to) throws IOException {
+        List<Dependency> found = new ArrayList<>();
+        for (long next = from; next < to.sequence(); ) {
+            LedgerBlock block = blocks.of(next);
+            BlockHeader header = block.header();
+            needsOf(block)
+                    .forEach((ledger, sequence) ->
+                            found.add(new Dependency(header.height(), header.firstSequence(), ledger, sequence)));
+            next = header.firstSequence() + header.entryCount();
+        }
+        return found;
+    }
+
+    private Map<LedgerId, Long> needsOf(LedgerBlock block) throws IOException {
+        Map<LedgerId, Long> needs = new HashMap<>();
+        for (int i = 0; i < block.entryCount(); i++) {
+            if (block.leaf(i).isOf(SystemTables.TRANSACTIONS)) {
+                byte[] value = blocks.value(block, i).value();
+                DoneRecord done = DoneRecord.parse(value);
+                CommitRecord decision = CommitRecord.parse(value);
+                if (done != null) {
+                    needs.merge(done.home(), done.decision(), Math::max);
+                } else if (decision != null) {
+                    decision.parts().forEach(part -> needs.merge(part.ledger(), part.prepared(), Math::max));
+                }
+            }
+        }
+        return needs;
+    }
+}

@@ -1,0 +1,76 @@
+package io.blockdb.proof;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerId;
+import java.util.Arrays;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The decision to commit a transaction of a cluster with shards: its entry in {@code _tx} of its home ledger (LEDGER.md,
+ * section Shards).
+ *
+ * @param entries how many entries the transaction has in the home ledger; they stand directly before the decision
+ * @param digest Merkle root of their leaf data
+ * @param parts what the transaction has in other ledgers
+ */
+public record CommitRecord(int entries, Hash digest, List<Part> parts) {
+    private static final String ENTRIES = "\"entries\":([0-9]{1,9}),\"digest\":\"([0-9a-f]{64})\"";
+    private static final Pattern HEAD = Pattern.compile("\\{\"outcome\":\"committed\"," + ENTRIES);
+    private static final Pattern PART =
+            Pattern.compile("\"ledger\":\"([0-9a-f]{32})\",\"prepared\":([0-9]{1,16})," + ENTRIES);
+
+    /**
+     * What a transaction has prepared in another ledger.
+     *
+     * @param ledger that ledger
+     * @param prepared sequence of the entry that opened the part
+     * @param entries how many entries the part writes; 0 if it only reads
+     * @param digest Merkle root of their leaf data
+     */
+    public record Part(LedgerId ledger, long prepared, int entries, Hash digest) {}
+
+    /** Copies the list. */
+    public CommitRecord {
+        parts = List.copyOf(parts);
+    }
+
+    /** Parses a value of {@code _tx}. Returns null unless it is such a decision, byte for byte. */
+    public static @Nullable CommitRecord parse(byte[] value) {
+        String text = new String(value, UTF_8);
+        Matcher head = HEAD.matcher(text);
+        if (!head.lookingAt()) {
+            return null;
+        }
+        List<Part> parts = PART.matcher(text)
+                .results()
+                .map(part -> new Part(
+                        LedgerId.parse(part.group(1)),
+                        Long.parseLong(part.group(2)),
+                        Integer.parseInt(part.group(3)),
+                        Hash.parse(part.group(4))))
+                .toList();
+        CommitRecord parsed = new CommitRecord(Integer.parseInt(head.group(1)), Hash.parse(head.group(2)), parts);
+        return Arrays.equals(parsed.encode(), value) ? parsed : null;
+    }
+
+    /** The value of the entry. */
+    public byte[] encode() {
+        StringJoiner text =
+                new StringJoiner(",", "{\"outcome\":\"committed\"," + fields(entries, digest) + ",\"parts\":[", "]}");
+        for (Part part : parts) {
+            text.add("{\"ledger\":\"" + part.ledger + "\",\"prepared\":" + part.prepared + ","
+                    + fields(part.entries, part.digest) + "}");
+        }
+        return text.toString().getBytes(UTF_8);
+    }
+
+    private static String fields(int entries, Hash digest) {
+        return "\"entries\":" + entries + ",\"digest\":\"" + digest + "\"";
+    }
+}

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Iterator;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
@@ -34,6 +35,11 @@ final class CatchUp {
     @FunctionalInterface
     interface Target {
         void append(LedgerStateMachine.BlockAppender appender) throws IOException;
+
+        /** How fast blocks may come; 0: without a limit. */
+        default long bytesPerSecond() {
+            return 0;
+        }
     }
 
     /** Sends the blocks from a height up to a point, and the point. */
@@ -122,6 +128,9 @@ final class CatchUp {
                 bytes += message.length;
                 LedgerBlock block = LedgerBlock.received(address, message);
                 target.append(ledger -> append(ledger, block));
+                if (target.bytesPerSecond() > 0) {
+                    LockSupport.parkNanos(begin + (long) (1e9 * bytes / target.bytesPerSecond()) - System.nanoTime());
+                }
             }
         } catch (StatusRuntimeException e) {
             throw MemberService.answered(address, e);

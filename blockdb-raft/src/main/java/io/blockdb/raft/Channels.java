@@ -1,11 +1,14 @@
 package io.blockdb.raft;
 
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptors;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -25,15 +28,30 @@ final class Channels implements AutoCloseable {
 
     private static final int WINDOW = 4 << 20;
 
-    private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+    private final Map<String, ManagedChannel> channels;
     private final Map<LineKey, Line> lines = new ConcurrentHashMap<>();
     private final @Nullable SslContext tls;
+    private final List<ClientInterceptor> toShard;
 
     private record LineKey(String address, MethodDescriptor<byte[], byte[]> method) {}
 
     /** @param tls null: connections are not encrypted */
     Channels(@Nullable GrpcTlsConfig tls) {
         this.tls = tls == null ? null : GrpcUtil.buildSslContextForClient(tls);
+        this.channels = new ConcurrentHashMap<>();
+        this.toShard = List.of();
+    }
+
+    /** Uses the same connections, and reaches the replicas of one shard. */
+    Channels(Channels shared, int shard) {
+        this.tls = shared.tls;
+        this.channels = shared.channels;
+        this.toShard = shard == 0 ? List.of() : List.of(ShardHeader.naming(shard));
+    }
+
+    /** Ends the open lines, and keeps the connections. */
+    void closeLines() {
+        lines.values().forEach(Line::close);
     }
 
     Channel to(String address) {
@@ -42,7 +60,7 @@ final class Channels implements AutoCloseable {
             // By itself it would wait for up to two minutes, also for a member that has just returned.
             channel.resetConnectBackoff();
         }
-        return channel;
+        return ClientInterceptors.intercept(channel, toShard);
     }
 
     /** The open line to a member for one kind of request. */

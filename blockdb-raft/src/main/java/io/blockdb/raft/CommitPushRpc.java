@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import java.io.IOException;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -48,7 +49,13 @@ public final class CommitPushRpc implements RpcType {
         return new GrpcFactory(parameters) {
             @Override
             public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-                return new Appender(server, state, follower, parameters.getNonNull(Demand.KEY, Demand.class));
+                return new Appender(
+                        server,
+                        state,
+                        follower,
+                        parameters
+                                .getNonNull(Demands.KEY, Demands.class)
+                                .of(Group.shardOf(server.getMemberId().getGroupId())));
             }
         };
     }
@@ -56,7 +63,6 @@ public final class CommitPushRpc implements RpcType {
     /** Whether clients of followers wait for commits. Announcing each commit doubles the number of messages. */
     static final class Demand {
 
-        private static final String KEY = "blockdb.demand";
         private static final long LASTS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
         private final Set<LogAppender> appenders = ConcurrentHashMap.newKeySet();
@@ -74,11 +80,22 @@ public final class CommitPushRpc implements RpcType {
         private boolean exists() {
             return System.nanoTime() - notedAt < LASTS_NANOS;
         }
+    }
 
-        /** Parameters for a server of Ratis that follows this demand. */
+    /** The demand of each shard. */
+    static final class Demands {
+        private static final String KEY = "blockdb.demands";
+
+        private final Map<Integer, Demand> byShard = new ConcurrentHashMap<>();
+
+        Demand of(int shard) {
+            return byShard.computeIfAbsent(shard, unused -> new Demand());
+        }
+
+        /** Parameters for a server of Ratis that follows these demands. */
         Parameters asParameters() {
             Parameters parameters = new Parameters();
-            parameters.put(KEY, this, Demand.class);
+            parameters.put(KEY, this, Demands.class);
             return parameters;
         }
     }

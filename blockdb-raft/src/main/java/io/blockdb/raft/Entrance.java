@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.BlockDb;
 import io.blockdb.db.Engine;
 import io.blockdb.db.OutcomeUnknownException;
 import java.io.IOException;
@@ -55,7 +56,9 @@ final class Entrance {
     private final Membership membership;
     private final CurrentReads reads;
     private final Executor workers;
-    private final Supplier<Engine> engine;
+    private final Supplier<BlockDb> database;
+    private final RaftHost host;
+    private final int shard;
     private final Founder founder;
 
     private volatile boolean ready;
@@ -76,29 +79,31 @@ final class Entrance {
         void found() throws IOException;
     }
 
-    /** @param directory where {@link AppliedPoint} is kept */
     Entrance(
             MemberConfig config,
-            Path directory,
-            RaftPeer self,
+            RaftHost host,
+            int shard,
             Group group,
             Channels channels,
             Membership membership,
             CurrentReads reads,
             Executor workers,
-            Supplier<Engine> engine,
-            Founder founder) {
+            Supplier<BlockDb> database,
+            Founder founder)
+            throws IOException {
         this.config = config;
-        this.directory = directory;
+        this.host = host;
+        this.shard = shard;
+        this.directory = host.directoryOf(shard);
         this.removed = directory.resolve("REMOVED");
         this.forming = directory.resolve("FORMING");
-        this.self = self;
+        this.self = host.self();
         this.group = group;
         this.channels = channels;
         this.membership = membership;
         this.reads = reads;
         this.workers = workers;
-        this.engine = engine;
+        this.database = database;
         this.founder = founder;
     }
 
@@ -148,7 +153,7 @@ final class Entrance {
             }
             if (!said.equals(waitingFor)) {
                 said = waitingFor;
-                LOG.atLevel(served ? Level.INFO : Level.DEBUG).log("{}: {}", config.nodeId(), said);
+                LOG.atLevel(served && shard == 0 ? Level.INFO : Level.DEBUG).log("{}: {}", config.nodeId(), said);
             }
             pause();
         }
@@ -161,7 +166,10 @@ final class Entrance {
     /** Whether a majority of the servers has joined the cluster that this one has formed. */
     private boolean hasMajority() throws IOException {
         int members = group.peers().size();
-        int servers = config.peers().size() + 1;
+        int servers = host.config.peers().size() + 1;
+        if (shard > 0) {
+            servers = Math.min(servers, host.settings.replicas());
+        }
         if (Files.exists(forming) && 2 * members <= servers) {
             waitingFor =
                     "waiting until a majority has joined the cluster: " + members + " of " + servers + " servers have";
@@ -187,16 +195,19 @@ final class Entrance {
                 ready = true;
                 served = true;
                 waitingFor = "";
-                LOG.info("{} is a member of the cluster", config.nodeId());
+                LOG.info("{} is a member of {}", config.nodeId(), Group.name(shard));
             }
         }
     }
 
     private Formation.Step decide() throws IOException {
         String inviting = invitation;
-        MemberInfo host = inviting == null ? null : membership.ask(inviting, ANSWER_MILLIS);
-        if (host != null && host.group() != null) {
-            return new Formation.Step.Join(host);
+        MemberInfo inviter = inviting == null ? null : membership.ask(inviting, ANSWER_MILLIS);
+        if (inviter != null && inviter.group() != null) {
+            return new Formation.Step.Join(inviter);
+        }
+        if (shard > 0) {
+            return new Formation.Step.Wait("waiting for the cluster to assign shard " + shard + " to this member");
         }
         if (Files.exists(removed)) {
             return new Formation.Step.Wait("this server was removed from the cluster; 'cluster add' takes it back");
@@ -205,35 +216,57 @@ final class Entrance {
         for (String peer : config.peers()) {
             answers.add(membership.ask(peer, ANSWER_MILLIS));
         }
-        return Formation.decide(membership.self(), answers, config.peers(), config.join());
+        Formation.Step step = Formation.decide(membership.self(), answers, config.peers(), config.join());
+        if (step instanceof Formation.Step.Form
+                && host.settings.shards() > 1
+                && answers.stream().anyMatch(other -> other != null && other.blocks() > 0)) {
+            throw new IOException("several servers have data, and each may have the newest copy of another shard."
+                    + " Restore a backup on one server, and start the others with empty data directories");
+        }
+        return step;
     }
 
     private void take(Formation.Step step) throws IOException {
         if (step instanceof Formation.Step.Wait wait) {
             waitingFor = wait.reason();
         } else if (step instanceof Formation.Step.Form) {
-            if (engine.get().head() == null) {
-                founder.found();
-            }
-            LOG.info("{} forms the cluster", config.nodeId());
-            DurableFile.replace(forming, new byte[0]);
-            group.form(self);
+            founder.found();
+            form();
         } else if (step instanceof Formation.Step.Join join) {
             join(join.member());
+        }
+    }
+
+    /** Forms the group alone. The others join it. */
+    void form() throws IOException {
+        LOG.info("{} forms {}", config.nodeId(), Group.name(shard));
+        DurableFile.replace(forming, new byte[0]);
+        group.form(self);
+    }
+
+    private record Copy(Engine ledger, long bytesPerSecond) implements CatchUp.Target {
+        @Override
+        public void append(LedgerStateMachine.BlockAppender appender) throws IOException {
+            appender.appendTo(ledger);
         }
     }
 
     private void join(MemberInfo member) throws IOException {
         waitingFor = "joining the cluster of " + member.nodeId();
         RaftGroupId id = RaftGroupId.valueOf(member.group());
-        Engine ledger = engine.get();
+        Engine ledger = database.get().engine();
         LedgerPoint head = ledger.head();
         String leader = member.leader().isEmpty() ? member.raftAddress() : member.leader();
         // A follower may not have all blocks yet that this server brings along; the leader has.
         String source = head != null && head.blocks() > member.blocks() ? leader : member.raftAddress();
-        AppliedPoint point = CatchUp.fetch(channels, source, others(), ledger, appender -> appender.appendTo(ledger));
+        AppliedPoint point =
+                CatchUp.fetch(channels, source, others(), ledger, new Copy(ledger, host.settings.moveBytesPerSecond()));
+        host.settings.check(database.get().shard().layout());
         if (point.index() >= 0) {
             point.write(directory, id);
+        }
+        if (Files.exists(removed)) {
+            host.deleteLog(shard);
         }
         group.enter(RaftGroup.valueOf(id));
         askToBeAdded(leader);
@@ -321,7 +354,7 @@ final class Entrance {
         if (stopped || group.id() == null) {
             return;
         }
-        LOG.info("{} was removed from the cluster", config.nodeId());
+        LOG.info("{} was removed from {}", config.nodeId(), Group.name(shard));
         DurableFile.replace(removed, new byte[0]);
         boolean served = ready;
         ready = false;

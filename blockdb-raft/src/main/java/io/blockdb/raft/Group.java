@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
@@ -24,7 +25,7 @@ import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft group of this process, once it belongs to one.
+ * The Raft group of one shard, once this process belongs to it. A cluster without shards has only shard 0.
  *
  * <p>A peer id is the member's name, a tilde and a random part: a member whose directory was emptied must not vote as if it
  * remembered, so it comes back under another id.
@@ -36,11 +37,38 @@ final class Group {
     private static final long TRANSFER_TIMEOUT_MILLIS = 5_000;
     private static final long LOST_MILLIS = 2_000;
 
+    /** The version of UUIDs whose bits are free to use (RFC 9562, 5.8). */
+    private static final int SHARD_VERSION = 8;
+
     /** Set once the server exists, which needs the database, which needs this. */
     private volatile @Nullable RaftServer started;
 
     private final ClientId client = ClientId.randomId();
     private final AtomicLong calls = new AtomicLong();
+
+    private final int shard;
+
+    Group(int shard) {
+        this.shard = shard;
+    }
+
+    /** The id of a group says which shard it keeps, because Ratis knows nothing else of it when it starts. */
+    static int shardOf(RaftGroupId id) {
+        UUID uuid = id.getUuid();
+        return uuid.version() == SHARD_VERSION ? (int) (uuid.getLeastSignificantBits() & 0xffff) : 0;
+    }
+
+    /** What the log calls the group of a shard. */
+    static String name(int shard) {
+        return shard == 0 ? "the cluster" : "shard " + shard;
+    }
+
+    private RaftGroupId newId() {
+        UUID random = UUID.randomUUID();
+        long high = (random.getMostSignificantBits() & ~0xf000L) | (SHARD_VERSION << 12);
+        return RaftGroupId.valueOf(
+                shard == 0 ? random : new UUID(high, (random.getLeastSignificantBits() & ~0xffffL) | shard));
+    }
 
     void use(RaftServer server) {
         started = server;
@@ -64,7 +92,9 @@ final class Group {
     RaftGroupId id() {
         RaftServer server = started;
         for (RaftGroupId id : server == null ? List.<RaftGroupId>of() : server.getGroupIds()) {
-            return id;
+            if (shardOf(id) == shard) {
+                return id;
+            }
         }
         return null;
     }
@@ -159,7 +189,7 @@ final class Group {
 
     /** Creates a group of this process alone. */
     void form(RaftPeer self) throws IOException {
-        enter(RaftGroup.valueOf(RaftGroupId.randomId(), self));
+        enter(RaftGroup.valueOf(newId(), self));
     }
 
     /** Stops taking part, and keeps the log, so that this process can go on later. */
@@ -248,7 +278,8 @@ final class Group {
         }
     }
 
-    private void handOver(List<RaftPeer> current) throws IOException {
+    /** Hands the lead to the first of these members that takes it. */
+    void handOver(List<RaftPeer> current) throws IOException {
         IOException failure = null;
         for (RaftPeer peer : current) {
             if (!isSelf(peer) && !isLost(peer)) {

@@ -421,7 +421,7 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId leader) {
-        LOG.info("{} leads the cluster", Group.nodeId(leader));
+        LOG.info("{} leads {}", Group.nodeId(leader), Group.name(Group.shardOf(self.getGroupId())));
     }
 
     @Override
@@ -432,7 +432,7 @@ final class LedgerStateMachine extends BaseStateMachine {
                 .collect(Collectors.joining(", "));
         if (!names.equals(members)) {
             members = names;
-            LOG.info("the members of the cluster are {}", names);
+            LOG.info("the members of {} are {}", Group.name(Group.shardOf(group())), names);
         }
     }
 

@@ -73,6 +73,12 @@ public record MemberConfig(
                 nodeId, host, raftPort, raftAddress, httpAddress, peers, join, times, directory, options, value, open);
     }
 
+    /** The same member with another database. */
+    MemberConfig at(Path data, Options how) {
+        return new MemberConfig(
+                nodeId, host, raftPort, raftAddress, httpAddress, peers, join, times, data, how, credentials, open);
+    }
+
     /** The same member with other times. */
     public MemberConfig withTimes(MemberTimes value) {
         return new MemberConfig(

@@ -24,13 +24,17 @@ final class MemberKeys {
     private final Group group;
     private final Channels channels;
     private final Supplier<BlockDb> database;
-    private boolean done;
+    private volatile boolean done;
     private String problem = "";
 
     MemberKeys(Group group, Channels channels, Supplier<BlockDb> database) {
         this.group = group;
         this.channels = channels;
         this.database = database;
+    }
+
+    boolean isDone() {
+        return done;
     }
 
     /** Takes the next steps; to be called again until this member can sign. */

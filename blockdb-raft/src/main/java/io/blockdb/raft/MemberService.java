@@ -68,7 +68,7 @@ final class MemberService {
     }
 
     /** Messages are arrays of bytes. gRPC copies them once, because their length is known. */
-    private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
+    static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] value) {
             return new KnownBytes(value);

@@ -23,7 +23,7 @@ final class MemberThreads {
     final ExecutorService decoders = Executors.newFixedThreadPool(
             Math.min(4, Runtime.getRuntime().availableProcessors()), task -> daemon(task, "blockdb-proposals"));
 
-    private static Thread daemon(Runnable task, String name) {
+    static Thread daemon(Runnable task, String name) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         return thread;

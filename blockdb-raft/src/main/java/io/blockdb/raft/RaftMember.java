@@ -22,20 +22,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
-import org.apache.ratis.conf.Parameters;
-import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.storage.RaftStorage.StartupOption;
-import org.apache.ratis.util.ExitUtils;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member of a cluster: a database whose writes are ordered by Raft and applied on every member.
+ * A member of a cluster: a database whose writes are ordered by Raft and applied on every member. With shards, a
+ * server has one for each shard that it holds ({@link Replicas}).
  *
  * <p>{@link #start} returns at once. The node then finds its way into a group ({@link Formation}); until it is in, {@link #database}
  * throws and {@link #waitingFor} says why.
@@ -46,7 +43,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
-    private static final long ANSWER_MILLIS = 1_000;
+
     private static final long COSIGN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long COSIGN_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final long UPKEEP_MILLIS = 1_000;
@@ -57,13 +54,13 @@ public final class RaftMember implements AutoCloseable {
     private final MemberConfig config;
     private final Options options;
     private final Path directory;
-    private final RaftPeer self;
-    private final RaftServer server;
-    private final Group group = new Group();
+    private final RaftHost host;
+    private final Group group;
+    private final Succession succession;
     private final Channels channels;
     private final Proposer proposer;
     private final CurrentReads reads;
-    private final CommitPushRpc.Demand demand = new CommitPushRpc.Demand();
+    private final CommitPushRpc.Demand demand;
     private final Membership membership;
     private final Agreement agreement;
     private final MemberKeys keys;
@@ -78,18 +75,19 @@ public final class RaftMember implements AutoCloseable {
     private volatile BlockDb database;
     private volatile @Nullable LedgerStateMachine stateMachine;
     private volatile @Nullable Throwable failure;
-    private volatile boolean closing;
+
     private volatile Function<byte[], CompletableFuture<byte[]>> answers =
             question -> CompletableFuture.failedFuture(new IOException("this member answers no questions"));
     private final AtomicBoolean preparing = new AtomicBoolean();
 
-    private RaftMember(MemberConfig config) throws IOException {
-        ExitUtils.disableSystemExit();
+    /** @param founder prepares the ledger before this member forms a new cluster */
+    RaftMember(RaftHost host, int shard, MemberConfig config, Founder founder) throws IOException {
+        this.host = host;
+        this.group = new Group(shard);
+        this.demand = host.demands.of(shard);
         this.config = config;
         this.options = config.options().withNodeName(config.nodeId()).withCheckpointAtClose(false);
-        MemberCredentials credentials = config.credentials();
-        GrpcTlsConfig tls = credentials == null ? null : MemberTls.of(credentials);
-        this.channels = new Channels(tls);
+        this.channels = new Channels(host.channels, shard);
         this.agreement = new Agreement(
                 group, channels, threads.workers, () -> openDatabase().engine(), this::outvoted);
         this.keys = new MemberKeys(group, channels, this::openDatabase);
@@ -98,10 +96,9 @@ public final class RaftMember implements AutoCloseable {
         this.membership = new Membership(
                 group, channels, threads.workers, options.environment().clock(), this::info, proposer::proposeNothing);
         this.database = open();
-        this.directory = config.directory().resolve("raft");
+        this.directory = host.directoryOf(shard);
         Files.createDirectories(directory);
-        Path groups = directory.resolve("groups");
-        this.self = Group.peer(PeerFile.id(config, directory, groups, this::clusterRuns), config.raftAddress());
+
         this.delay = new Delay(
                 config.nodeId(),
                 group,
@@ -114,43 +111,52 @@ public final class RaftMember implements AutoCloseable {
                 group, channels, threads.workers, () -> openDatabase().engine(), () -> stateMachine, purge);
         this.entrance = new Entrance(
                 config,
-                directory,
-                self,
+                host,
+                shard,
                 group,
                 channels,
                 membership,
                 reads,
                 threads.workers,
-                () -> openDatabase().engine(),
-                this::found);
-        Succession succession = new Succession(group, channels, threads.workers);
-        Parameters parameters = demand.asParameters();
-        GrpcConfigKeys.Server.setServicesCustomizer(
-                parameters,
-                (builder, types) -> builder.addService(MemberService.define(new Service(), threads.workers))
-                        .permitKeepAliveTime(Channels.SILENCE_SECONDS / 2, TimeUnit.SECONDS)
-                        .keepAliveTime(Channels.SILENCE_SECONDS, TimeUnit.SECONDS)
-                        .intercept(RaftPort.membersOnly(() -> closing, succession::callBroke)));
-        if (tls != null) {
-            GrpcConfigKeys.TLS.setConf(parameters, tls);
-        }
-        this.server = RaftServer.newBuilder()
-                .setServerId(self.getId())
-                .setProperties(RaftSettings.of(config, groups))
-                .setParameters(parameters)
-                .setOption(StartupOption.RECOVER)
-                .setStateMachineRegistry(this::newStateMachine)
-                .build();
-        group.use(server);
+                this::openDatabase,
+                () -> founder.found(this));
+        this.succession = new Succession(group, channels, threads.workers);
     }
 
-    /** The Raft group of this member, for tests. */
+    /** Prepares the ledgers of a new cluster. */
+    @FunctionalInterface
+    interface Founder {
+        void found(RaftMember first) throws IOException;
+    }
+
+    ServerServiceDefinition service() {
+        return MemberService.define(new Service(), threads.workers);
+    }
+
+    void callBroke() {
+        succession.callBroke();
+    }
+
+    Entrance entrance() {
+        return entrance;
+    }
+
+    /** Whether this member has a key that verifiers can follow. */
+    boolean canSign() {
+        return keys.isDone();
+    }
+
+    /** Whether this member would keep the lead if it got it. */
+    boolean canLead() {
+        return !proposer.refuses() && !clocks.isWrong();
+    }
+
     Group group() {
         return group;
     }
 
     /** The database, also before this member serves. */
-    private BlockDb openDatabase() {
+    public BlockDb openDatabase() {
         return database;
     }
 
@@ -158,7 +164,7 @@ public final class RaftMember implements AutoCloseable {
         return BlockDb.openMember(config.directory(), options, proposer);
     }
 
-    private LedgerStateMachine newStateMachine(RaftGroupId id) {
+    LedgerStateMachine newStateMachine() {
         LedgerStateMachine machine = new LedgerStateMachine(
                 database.engine(), options.environment().clock(), directory, threads.decoders, new Applying());
         stateMachine = machine;
@@ -172,37 +178,39 @@ public final class RaftMember implements AutoCloseable {
      * @throws IOException if the database cannot be opened, or the port is taken
      */
     public static RaftMember start(MemberConfig config) throws IOException {
-        RaftPort.check(config);
-        RaftMember member = new RaftMember(config);
+        RaftHost host = new RaftHost(config, ShardSettings.ONE_LEDGER);
         try {
-            member.server.start();
+            RaftMember member = host.add(0, new RaftMember(host, 0, config, RaftMember::found));
+            host.settings.check(member.database.shard().layout());
+            host.start(List.of());
+            return member;
         } catch (IOException | RuntimeException e) {
-            try (member) {
-                throw LogFiles.unusable(member.directory, e);
-            }
+            host.closeAfter(e);
+            throw e;
         }
-        Future<?> formation = member.threads.workers.submit(member.entrance::run);
-        Future<?> upkeep = member.threads.timer.scheduleWithFixedDelay(
-                member::upkeep, UPKEEP_MILLIS, UPKEEP_MILLIS, TimeUnit.MILLISECONDS);
-        LOG.debug("started: {} {}", formation, upkeep);
-        return member;
+    }
+
+    void begin() {
+        threads.workers.execute(entrance::run);
+        Future<?> unused =
+                threads.timer.scheduleWithFixedDelay(this::upkeep, UPKEEP_MILLIS, UPKEEP_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Founds the ledger of a new cluster as that of a single server. */
     private void found() throws IOException {
-        database.close();
-        BlockDb.open(config.directory(), options).close();
-        database = open();
+        if (database.engine().head() == null) {
+            whileClosed(first -> BlockDb.open(config.directory(), options).close());
+        }
     }
 
-    private boolean clusterRuns() {
-        for (String peer : config.peers()) {
-            MemberInfo info = membership.ask(peer, ANSWER_MILLIS);
-            if (info != null && info.group() != null && !info.leader().isEmpty()) {
-                return true;
-            }
+    /** Closes the database while something else writes to its directory. Only before this member has a group. */
+    void whileClosed(Founder work) throws IOException {
+        database.close();
+        try {
+            work.found(this);
+        } finally {
+            database = open();
         }
-        return false;
     }
 
     // ---- What Ratis reports
@@ -528,7 +536,7 @@ public final class RaftMember implements AutoCloseable {
      * @param erasure the result of {@link BlockDb#erase} on this member
      */
     public List<MemberErasure> awaitErased(Commit erasure, Duration patience) {
-        return erasures.await(erasure.sequence(), patience.toMillis());
+        return erasures.await(erasure.sequence() + erasure.entries() - 1, patience.toMillis());
     }
 
     /**
@@ -553,6 +561,10 @@ public final class RaftMember implements AutoCloseable {
     /** Hands over the lead if this member has it, leaves the cluster running, and closes the database. */
     @Override
     public void close() throws IOException {
+        host.close();
+    }
+
+    void stopServing() {
         entrance.stop("this server is stopping");
         try {
             group.handOver();
@@ -561,14 +573,11 @@ public final class RaftMember implements AutoCloseable {
             LOG.debug("handing over failed", e);
         }
         proposer.close();
-        closing = true;
-        try {
-            server.close();
-        } finally {
-            threads.stop();
-            channels.close();
-            threads.awaitWorkers();
-            database.close();
-        }
+    }
+
+    void stopThreads() {
+        threads.stop();
+        channels.closeLines();
+        threads.awaitWorkers();
     }
 }

@@ -56,7 +56,7 @@ final class RaftPort {
             public <Q, A> ServerCall.Listener<Q> interceptCall(
                     ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
                 String service = call.getMethodDescriptor().getServiceName();
-                if (MemberService.NAME.equals(service)) {
+                if (MemberService.NAME.equals(service) || Calls.NAME.equals(service)) {
                     return next.startCall(call, headers);
                 }
                 if (RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)) {

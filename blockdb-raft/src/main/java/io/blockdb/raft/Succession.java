@@ -54,7 +54,7 @@ final class Succession {
 
     /** A call of another member broke off. Returns at once. */
     void callBroke() {
-        if (looking.compareAndSet(false, true)) {
+        if (group.leader() != null && looking.compareAndSet(false, true)) {
             workers.execute(() -> {
                 try {
                     look();

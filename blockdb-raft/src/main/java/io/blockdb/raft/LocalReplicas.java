@@ -1,0 +1,320 @@
+package io.blockdb.raft;
+
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Cursor;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Options;
+import io.blockdb.db.RefusedException;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.VerifierKey;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.ratis.util.FileUtils;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replicas of this server. Shard 0 is in the data directory itself, and shard N in {@code shards/N} there.
+ *
+ * <p>Threading: any thread. Replicas come and go one at a time.
+ */
+final class LocalReplicas implements Holder {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
+    private static final long ANSWER_MILLIS = 2_000;
+
+    /** Requests that have found the replica a moment ago get this long to begin. */
+    private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    private final RaftHost host;
+    private final Path root;
+    private final Path deleted;
+    private final Set<Integer> leaving = ConcurrentHashMap.newKeySet();
+    private final AtomicIntegerArray inUse = new AtomicIntegerArray(ShardLayout.SHARDS_MAX);
+    private volatile boolean stopping;
+
+    LocalReplicas(RaftHost host) {
+        this.host = host;
+        this.root = host.config.directory().resolve("shards");
+        this.deleted = root.resolve("deleted");
+    }
+
+    // ---- Starting
+
+    /** Opens the replicas that are on the disk, and returns that of shard 0. */
+    synchronized RaftMember openAll() throws IOException {
+        RaftMember first = open(0);
+        BlockDb database = first.openDatabase();
+        ShardLayout layout = database.shard().layout();
+        if (layout != null || wasUsed(database)) {
+            host.settings.check(layout);
+            FileUtils.deleteFully(deleted);
+            for (int shard = 1; shard < host.settings.shards(); shard++) {
+                if (Files.exists(directory(shard))) {
+                    open(shard);
+                }
+            }
+        }
+        Files.createDirectories(root); // Tells other programs that this directory is not a whole database.
+        return first;
+    }
+
+    /** A ledger that only has keys and principals can still become shard 0. */
+    private boolean wasUsed(BlockDb database) throws IOException {
+        Path groups = host.directory.resolve("groups");
+        try (Stream<Path> logs = Files.exists(groups) ? Files.list(groups) : Stream.empty();
+                Cursor keys = database.cursor(TableName.DEFAULT, KeyRange.all())) {
+            return logs.findAny().isPresent()
+                    || keys.next()
+                    || database.tables().size() > 1;
+        }
+    }
+
+    private Path directory(int shard) {
+        return shard == 0 ? host.config.directory() : root.resolve(Integer.toString(shard));
+    }
+
+    private Options options(int shard) {
+        Options options = host.config.options().withNodeName(host.config.nodeId());
+        Path anchor = options.anchorPath();
+        return anchor == null || shard == 0 ? options : options.withAnchorPath(Path.of(anchor + ".shard-" + shard));
+    }
+
+    private RaftMember open(int shard) throws IOException {
+        return host.add(
+                shard, new RaftMember(host, shard, host.config.at(directory(shard), options(shard)), this::found));
+    }
+
+    /**
+     * The server that forms the cluster has all ledgers, new or from a backup, and forms their groups. No other server ever
+     * does, so a shard whose members are away is never replaced by an empty one.
+     */
+    private synchronized void found(RaftMember first) throws IOException {
+        if (first.openDatabase().shard().layout() == null) {
+            first.whileClosed(closed -> createLedgers());
+        }
+        for (int shard = 1; shard < host.settings.shards(); shard++) {
+            if (!Files.exists(directory(shard))) {
+                throw new IOException(directory(shard)
+                        + " is missing, and the server that forms a cluster needs all shards. Restore a backup");
+            }
+        }
+        for (int shard = 1; shard < host.settings.shards() && !stopping; shard++) {
+            RaftMember member = host.member(shard) == null ? open(shard) : require(shard);
+            if (member.group().id() == null) {
+                member.entrance().form();
+            }
+        }
+        requireRunning();
+    }
+
+    /** Shard 0 gets the layout last, so the next start repeats this after a crash. */
+    private void createLedgers() throws IOException {
+        List<VerifierKey> keys = new ArrayList<>();
+        for (int shard = 0; shard < host.settings.shards(); shard++) {
+            try (BlockDb ledger = BlockDb.open(directory(shard), options(shard))) {
+                keys.add(ledger.keys().get(0).key());
+            }
+        }
+        ShardLayout layout = new ShardLayout(host.settings.replicas(), keys);
+        for (int shard = keys.size() - 1; shard >= 0; shard--) {
+            try (BlockDb ledger = BlockDb.open(directory(shard), options(shard))) {
+                ledger.shard().declare(layout);
+            } catch (RefusedException e) {
+                throw new IOException(directory(shard) + " cannot become a shard: " + e.getMessage(), e);
+            }
+        }
+    }
+
+    // ---- Using
+
+    /** The replica of a shard if it takes requests, or null. */
+    @Nullable
+    RaftMember serving(int shard) {
+        RaftMember member = host.member(shard);
+        return member != null && problem(shard, member).isEmpty() ? member : null;
+    }
+
+    /** As {@link #serving}, and the replica stays until {@link #release}. */
+    @Nullable
+    RaftMember acquire(int shard) {
+        inUse.incrementAndGet(shard);
+        RaftMember member = serving(shard);
+        if (member == null) {
+            release(shard);
+        }
+        return member;
+    }
+
+    void release(int shard) {
+        inUse.decrementAndGet(shard);
+    }
+
+    private String problem(int shard, RaftMember member) {
+        Throwable failure = member.failure() != null ? member.failure() : member.delay();
+        if (failure != null) {
+            return String.valueOf(failure.getMessage());
+        }
+        return stopping || leaving.contains(shard) ? "the replica is being closed" : member.waitingFor();
+    }
+
+    @Override
+    public List<ReplicaStatus> replicas() {
+        List<ReplicaStatus> all = new ArrayList<>();
+        for (int shard = 0; shard < host.settings.shards(); shard++) {
+            RaftMember member = host.member(shard);
+            if (member != null) {
+                all.add(status(shard, member));
+            }
+        }
+        return all;
+    }
+
+    private ReplicaStatus status(int shard, RaftMember member) {
+        BlockDb database = member.openDatabase();
+        LedgerPoint head = database.engine().head();
+        String problem = problem(shard, member);
+        int open = 0;
+        try {
+            open = problem.isEmpty()
+                    ? database.shard().open(database.snapshot()).size()
+                    : 0;
+        } catch (IOException | IllegalStateException e) {
+            problem = String.valueOf(e.getMessage());
+        }
+        return new ReplicaStatus(
+                shard,
+                host.config.nodeId(),
+                host.config.raftAddress(),
+                problem,
+                member.isLeader(),
+                member.canLead(),
+                member.canSign(),
+                member.group().term(),
+                member.group().peers().stream().map(ReplicaStatus.Voter::of).toList(),
+                head == null ? 0 : head.blocks(),
+                head == null ? "" : head.lastHash().toString(),
+                open);
+    }
+
+    // ---- Moving
+
+    @Override
+    public synchronized void adopt(int shard, String leaderAddress) throws IOException {
+        requireRunning();
+        if (host.member(shard) == null) {
+            // A member without its votes must be removed before it joins under the same id.
+            requireOutside(shard, leaderAddress);
+            open(shard);
+        }
+        require(shard).entrance().invite(leaderAddress);
+    }
+
+    @Override
+    public void retire(int shard) throws IOException {
+        RaftMember member = require(shard);
+        if (!leaving.add(shard)) {
+            return;
+        }
+        try {
+            LockSupport.parkNanos(GRACE_NANOS);
+            awaitUnused(() -> inUse.get(shard));
+            member.remove(host.config.nodeId());
+            discard(shard);
+        } finally {
+            leaving.remove(shard);
+        }
+    }
+
+    @Override
+    public synchronized void delete(int shard, String leaderAddress) throws IOException {
+        if (serving(shard) == null) {
+            requireOutside(shard, leaderAddress);
+            discard(shard);
+        }
+    }
+
+    private synchronized void discard(int shard) throws IOException {
+        requireRunning();
+        if (shard == 0 || host.member(shard) == null) {
+            return;
+        }
+        host.remove(shard);
+        FileUtils.deleteFully(host.directoryOf(shard));
+        Path anchor = options(shard).anchorPath();
+        if (anchor != null) {
+            Files.deleteIfExists(anchor);
+        }
+        FileUtils.deleteFully(deleted);
+        Files.move(directory(shard), deleted); // A crash must not leave half a ledger under its name.
+        FileUtils.deleteFully(deleted);
+        LOG.info("shard {} has moved away from {}", shard, host.config.nodeId());
+    }
+
+    private void requireOutside(int shard, String leaderAddress) throws IOException {
+        MemberInfo leader =
+                MemberService.info(new Channels(host.channels, shard).to(leaderAddress), leaderAddress, ANSWER_MILLIS);
+        if (!leader.leads() || leader.lists(host.self().getId().toString())) {
+            throw new IOException(leader.nodeId() + " does not confirm that " + host.config.nodeId()
+                    + " is no member of shard " + shard);
+        }
+    }
+
+    @Override
+    public void expel(int shard, String nodeId) throws IOException {
+        require(shard).remove(nodeId);
+    }
+
+    @Override
+    public void handOver(int shard, String nodeId) throws IOException {
+        Group group = require(shard).group();
+        group.handOver(group.followers().stream()
+                .filter(peer -> Group.nodeId(peer.getId()).equals(nodeId))
+                .toList());
+    }
+
+    private RaftMember require(int shard) throws NotServedException {
+        RaftMember member = host.member(shard);
+        if (member == null) {
+            throw new NotServedException(host.config.nodeId() + " does not hold shard " + shard);
+        }
+        return member;
+    }
+
+    private void requireRunning() throws NotServedException {
+        if (stopping) {
+            throw new NotServedException("this server is stopping");
+        }
+    }
+
+    /** Takes no more requests, and waits for those in progress. Afterwards no replica comes or goes. */
+    void stop() {
+        stopping = true;
+        synchronized (this) {
+            awaitUnused(() -> IntStream.range(0, inUse.length()).map(inUse::get).sum());
+        }
+    }
+
+    private static void awaitUnused(IntSupplier requests) {
+        long begin = System.nanoTime();
+        while (requests.getAsInt() > 0 && System.nanoTime() - begin < DRAIN_NANOS) {
+            LockSupport.parkNanos(STEP_NANOS);
+        }
+    }
+}

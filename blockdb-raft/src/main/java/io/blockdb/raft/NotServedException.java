@@ -1,0 +1,13 @@
+package io.blockdb.raft;
+
+import java.io.IOException;
+
+/** A call has reached no member that serves it. Nothing was done, so it can be made again. */
+public final class NotServedException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    /** Creates it with the reason. */
+    public NotServedException(String message) {
+        super(message);
+    }
+}

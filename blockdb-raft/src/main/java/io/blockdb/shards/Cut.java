@@ -1,0 +1,38 @@
+package io.blockdb.shards;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One moment of all shards: the height of a block in each ledger. A read at a cut also sees the parts that are open there
+ * and whose decision is inside the cut.
+ *
+ * @param heights by shard
+ */
+public record Cut(List<Long> heights) {
+    /** Copies the list. */
+    public Cut {
+        heights = List.copyOf(heights);
+    }
+
+    /** Parses what {@link #toString} has returned; null if the text is no cut of so many shards. */
+    public static @Nullable Cut parse(String text, int shards) {
+        return text.matches("[0-9]{1,16}(\\.[0-9]{1,16}){" + (shards - 1) + "}")
+                ? new Cut(
+                        Arrays.stream(text.split("\\.", -1)).map(Long::valueOf).toList())
+                : null;
+    }
+
+    /** The height of one shard. */
+    public long height(int shard) {
+        return heights.get(shard);
+    }
+
+    /** The heights with dots between them, such as {@code 12.40.7}. */
+    @Override
+    public String toString() {
+        return heights.stream().map(String::valueOf).collect(Collectors.joining("."));
+    }
+}

@@ -1,0 +1,211 @@
+package io.blockdb.shards;
+
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Footprint;
+import io.blockdb.db.LedgerFeed;
+import io.blockdb.db.LockedException;
+import io.blockdb.db.OpenPart;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.Revision;
+import io.blockdb.db.ShardLedger;
+import io.blockdb.db.Snapshot;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.proof.CommitRecord;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link Participant} on a replica of this server. It keeps nothing in memory: the ledger decides.
+ *
+ * <p>Threading: any thread.
+ *
+ * @param current completes once the replica has everything that was committed before
+ */
+record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<Void>> current, Router router)
+        implements Participant {
+    /** How long a batch waits for open parts. */
+    private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    @Override
+    public Commit write(Share share) throws IOException {
+        return write(share, holder -> false);
+    }
+
+    @Override
+    public CommitRecord.Part prepare(Share share, Operation.Prepare step) throws IOException {
+        Commit commit = write(share.endingWith(step), holder -> holder.isOlderThan(step.age(), step.transaction()));
+        OpenPart part = database.shard().prepared(commit.sequence() + commit.entries() - 1);
+        return new CommitRecord.Part(router.layout().ledger(shard), part.sequence(), part.entries(), part.digest());
+    }
+
+    @Override
+    public Commit decide(Share share, Operation.Decide step, long age) throws IOException {
+        return write(
+                share.endingWith(step),
+                holder -> !step.parts().isEmpty() && holder.isOlderThan(age, step.transaction()));
+    }
+
+    @Override
+    public void end(Operation.EndPart step) throws IOException {
+        write(Share.of(step));
+    }
+
+    /** Only older transactions wait for younger ones, so no circle of them waits. */
+    private Commit write(Share share, Predicate<OpenPart> givesWay) throws IOException {
+        long deadline = System.nanoTime() + WAIT_NANOS;
+        for (; ; ) {
+            try {
+                return Blocking.await(propose(share, router.workers()));
+            } catch (LockedException e) {
+                OpenPart holder = e.holder();
+                boolean gone = holder == null
+                        || (givesWay.test(holder) ? endIfDecided(holder) != null : awaitEnd(holder, deadline));
+                if (!gone || System.nanoTime() - deadline > 0) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** Proposes a batch once, and does not wait for locks. */
+    CompletableFuture<Commit> propose(Share share, Executor answers) throws IOException {
+        return database.shard()
+                .write(share.author(), share.operations(), share.conditions(), share.requestId(), answers);
+    }
+
+    private boolean awaitEnd(OpenPart part, long deadline) throws IOException {
+        Thread waiter = Thread.currentThread();
+        Runnable wake = () -> LockSupport.unpark(waiter);
+        LedgerFeed feed = new LedgerFeed(database.engine());
+        feed.addBell(wake);
+        try {
+            while (open(part.transaction()) != null) {
+                if (System.nanoTime() - deadline > 0 || waiter.isInterrupted()) {
+                    return false;
+                }
+                LockSupport.parkNanos(deadline - System.nanoTime());
+            }
+            return true;
+        } finally {
+            feed.removeBell(wake);
+        }
+    }
+
+    private @Nullable OpenPart open(String transaction) throws IOException {
+        return database.shard().open(database.snapshot()).stream()
+                .filter(part -> part.transaction().equals(transaction))
+                .findAny()
+                .orElse(null);
+    }
+
+    /** The parts that are open in a snapshot and write something that is to be read. */
+    List<OpenPart> writing(Footprint read, Snapshot snapshot) throws IOException {
+        return database.shard().open(snapshot).stream()
+                .filter(part -> read.conflictsWith(part.keys()))
+                .toList();
+    }
+
+    /** Asks the home of a part. If that has decided, ends the part and returns the decision. */
+    @Nullable
+    Ending endIfDecided(OpenPart part) throws IOException {
+        Ending decided = router.step(router.layout().shardOf(part.home()), home -> home.outcome(part.transaction()));
+        if (decided != null && open(part.transaction()) != null) {
+            end(new Operation.EndPart(part.transaction(), decided.forParts()));
+        }
+        return decided;
+    }
+
+    /** As {@link #endIfDecided(OpenPart)} for several parts at once. */
+    List<@Nullable Ending> endIfDecided(List<OpenPart> parts) throws IOException {
+        return router.<@Nullable Ending>each(
+                IntStream.range(0, parts.size()).boxed().toList(), i -> endIfDecided(parts.get(i)));
+    }
+
+    /** Has the home of a part decide now, and ends the part. */
+    void recover(OpenPart part) throws IOException {
+        Ending decided = router.step(
+                router.layout().shardOf(part.home()),
+                home -> home.abort(part.transaction(), "its coordinator did not commit it in time"));
+        if (decided == null) {
+            throw new IOException("transaction " + part.transaction() + " has an open part in its own home");
+        }
+        end(new Operation.EndPart(part.transaction(), decided.forParts()));
+    }
+
+    void awaitCurrent() throws IOException {
+        Blocking.await(current.get());
+    }
+
+    @Override
+    public @Nullable Ending outcome(String transaction) throws IOException {
+        Ending known = applied(transaction);
+        if (known != null) {
+            return known;
+        }
+        awaitCurrent();
+        return applied(transaction);
+    }
+
+    private @Nullable Ending applied(String transaction) throws IOException {
+        Revision entry = database.shard().outcome(transaction);
+        return entry == null
+                ? null
+                : new Ending(
+                        shard,
+                        Objects.requireNonNull(database.transactions().outcome(transaction)),
+                        database.blockOf(entry.sequence()),
+                        CommitRecord.parse(Objects.requireNonNull(entry.value())));
+    }
+
+    @Override
+    public @Nullable Ending abort(String transaction, String reason) throws IOException {
+        try {
+            if (applied(transaction) == null) {
+                Blocking.await(
+                        propose(Share.of(new Operation.EndTransaction(transaction, false, reason)), router.workers()));
+            }
+        } catch (RefusedException e) {
+            if (e.reason() != Reason.TRANSACTION_ENDED && e.reason() != Reason.LOCKED) {
+                throw e;
+            }
+        }
+        return applied(transaction);
+    }
+
+    @Override
+    public boolean knowsRequest(String author, byte[] requestId) throws IOException {
+        awaitCurrent();
+        return database.shard().request(author, requestId) >= 0;
+    }
+
+    @Override
+    public @Nullable String earlier(Share share) throws IOException {
+        awaitCurrent();
+        ShardLedger ledger = database.shard();
+        long sequence = share.requestId() == null ? -1 : ledger.request(share.author(), share.requestId());
+        if (sequence < 0
+                && share.operations().get(0) instanceof Operation.Put put
+                && ledger.table(put.table()).policy() == TablePolicy.WRITE_ONCE) {
+            sequence = database.snapshot().newestSequence(put.table(), put.key());
+        }
+        return sequence < 0 ? null : ledger.transactionOf(sequence);
+    }
+
+    @Override
+    public boolean wrote(String transaction, List<Operation> operations) throws IOException {
+        Ending ending = outcome(transaction);
+        return ending != null && database.shard().holds(ending.outcome().sequence() - operations.size(), operations);
+    }
+}

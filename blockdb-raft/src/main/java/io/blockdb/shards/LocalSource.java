@@ -1,0 +1,280 @@
+package io.blockdb.shards;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Cursor;
+import io.blockdb.db.Footprint;
+import io.blockdb.db.Hits;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.OpenPart;
+import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
+import io.blockdb.db.Snapshot;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TableSize;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link Source} on a replica of this server.
+ *
+ * <p>Threading: any thread.
+ */
+record LocalSource(LocalParticipant replica) implements Source {
+    /** Larger values are fetched one at a time, so that a listing of many shards takes little memory. */
+    private static final int VALUE_BYTES_MAX = 16 << 10;
+
+    private static final int PAGE_BYTES_MAX = 256 << 10;
+
+    /** The first byte of a position in a search without an order: late keys come first. */
+    private static final byte AMONG_LATE = 0;
+
+    private static final byte AMONG_OTHERS = 1;
+
+    /**
+     * One table of this shard at a cut.
+     *
+     * @param late the keys that open parts write whose decision is in the cut, each with the snapshot after its part. The
+     *     key was locked until then, so that snapshot has no other change of it
+     * @param lateTables all tables of clients that these parts write to
+     */
+    private record Moment(Snapshot base, NavigableMap<byte[], Snapshot> late, Set<TableName> lateTables) {
+        Snapshot of(byte[] key) {
+            return late.getOrDefault(key, base);
+        }
+    }
+
+    /** Ends a read before it takes a large value into memory. */
+    private static final class LargeValueException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final int length;
+
+        LargeValueException(int length) {
+            super(null, null, false, false);
+            this.length = length;
+        }
+    }
+
+    private BlockDb database() {
+        return replica.database();
+    }
+
+    private Moment moment(TableName table, Footprint read, @Nullable Cut cut) throws IOException {
+        NavigableMap<byte[], Snapshot> late = new TreeMap<>(Arrays::compareUnsigned);
+        if (cut == null) {
+            replica.awaitCurrent();
+            replica.endIfDecided(replica.writing(read, database().snapshot()));
+            return new Moment(database().snapshot(), late, Set.of());
+        }
+        Snapshot base = snapshot(cut);
+        Set<TableName> lateTables = new HashSet<>();
+        List<OpenPart> parts = replica.writing(read, base);
+        List<@Nullable Ending> decisions = replica.endIfDecided(parts);
+        for (int i = 0; i < parts.size(); i++) {
+            Ending decided = decisions.get(i);
+            if (decided != null
+                    && decided.outcome().committed()
+                    && decided.block().height() <= cut.height(decided.shard())) {
+                Revision done = Objects.requireNonNull(
+                        database().shard().outcome(parts.get(i).transaction()));
+                Snapshot after = database().snapshotAtSequence(done.sequence());
+                parts.get(i).keys().written(table).forEach(key -> late.put(key, after));
+                lateTables.addAll(parts.get(i).keys().writtenTables());
+            }
+        }
+        return new Moment(base, late, lateTables);
+    }
+
+    @Override
+    public Head head(long time, long from) throws IOException {
+        replica.awaitCurrent();
+        Snapshot snapshot = database().snapshot();
+        if (time != NOW && time < database().block(snapshot.height()).timestamp()) {
+            snapshot = time < database().block(0).timestamp()
+                    ? database().snapshotAt(0)
+                    : database().snapshotAtTime(time);
+        }
+        return new Head(
+                snapshot.height(), snapshot.sequence(), database().shard().dependencies(from, snapshot));
+    }
+
+    @Override
+    public long entries(Cut cut) throws IOException {
+        return snapshot(cut).sequence();
+    }
+
+    private Snapshot snapshot(Cut cut) throws IOException {
+        long height = cut.height(replica.shard());
+        if (database().snapshot().height() < height) {
+            replica.awaitCurrent();
+        }
+        return database().snapshotAt(height);
+    }
+
+    @Override
+    public Stamp stamp(TableName table, List<byte[]> keys) throws IOException {
+        replica.awaitCurrent();
+        Snapshot snapshot = database().snapshot();
+        Footprint read = new Footprint();
+        long newest = -1;
+        for (byte[] key : keys) {
+            read.addRead(table, key);
+            newest = Math.max(newest, snapshot.newestSequence(table, key));
+        }
+        boolean whole = replica.endIfDecided(replica.writing(read, snapshot)).stream()
+                .noneMatch(decided -> decided != null && decided.outcome().committed());
+        return new Stamp(snapshot.height(), newest, whole);
+    }
+
+    @Override
+    public Reads.@Nullable Found find(TableName table, byte[] key, @Nullable Cut cut) throws IOException {
+        Row row = row(moment(table, new Footprint().addRead(table, key), cut).of(key), table, key, VALUE_BYTES_MAX);
+        return row == null ? null : new Reads.Found(row, database().blockOf(row.sequence()));
+    }
+
+    private static Snapshot limited(Snapshot snapshot, long bytesMax) {
+        return snapshot.announcing(length -> {
+            if (length > bytesMax) {
+                throw new LargeValueException(length);
+            }
+        });
+    }
+
+    private static @Nullable Row row(Snapshot snapshot, TableName table, byte[] key, long bytesMax) throws IOException {
+        try {
+            Revision revision = limited(snapshot, bytesMax).find(table, key);
+            return revision == null ? null : Row.of(revision);
+        } catch (LargeValueException e) {
+            return new Row(key, snapshot.newestSequence(table, key), null, e.length, 0, -1);
+        }
+    }
+
+    private static Row row(Cursor cursor, boolean keyOnly) throws IOException {
+        try {
+            return keyOnly ? new Row(cursor.key(), cursor.sequence(), null, 0, 0, -1) : Row.of(cursor.revision());
+        } catch (LargeValueException e) {
+            return new Row(cursor.key(), cursor.sequence(), null, e.length, 0, -1);
+        }
+    }
+
+    @Override
+    public Row fetch(TableName table, byte[] key, long sequence) throws IOException {
+        if (database().snapshot().sequence() <= sequence) {
+            replica.awaitCurrent();
+        }
+        return Row.of(Objects.requireNonNull(
+                database().snapshotAtSequence(sequence + 1).withExpired().find(table, key)));
+    }
+
+    @Override
+    public Page list(Listing listing, int limit, @Nullable Cut cut) throws IOException {
+        TableName table = listing.table();
+        Moment moment = moment(table, new Footprint().addRead(table, listing.range()), cut);
+        UnaryOperator<Snapshot> seen = listing.expired() ? Snapshot::withExpired : UnaryOperator.identity();
+        Deque<byte[]> late = new ArrayDeque<>(moment.late.keySet().stream()
+                .filter(listing.range()::contains)
+                .sorted(listing.order())
+                .toList());
+        List<Row> rows = new ArrayList<>();
+        try (Cursor cursor = limited(seen.apply(moment.base), VALUE_BYTES_MAX).cursor(table, listing.range())) {
+            boolean valid = listing.reverse() ? cursor.last() : cursor.first();
+            for (long bytes = 0; (valid || !late.isEmpty()) && rows.size() < limit && bytes < PAGE_BYTES_MAX; ) {
+                int order = late.isEmpty() ? 1 : !valid ? -1 : listing.order().compare(late.element(), cursor.key());
+                Row row = order > 0
+                        ? row(cursor, listing.keysOnly())
+                        : row(seen.apply(moment.of(late.element())), table, late.remove(), VALUE_BYTES_MAX);
+                if (order >= 0) {
+                    valid = listing.reverse() ? cursor.previous() : cursor.next();
+                }
+                if (row != null) {
+                    rows.add(row);
+                    bytes += row.size();
+                }
+            }
+            return new Page(rows, valid || !late.isEmpty(), moment.base.sequence(), moment.base.timeMicros());
+        }
+    }
+
+    @Override
+    public Searches.Result search(Question question, byte @Nullable [] after, Cut cut) throws IOException {
+        Query query = question.query();
+        Moment moment = moment(query.table(), new Footprint().addRead(query.table(), KeyRange.all()), cut);
+        boolean ordered = !query.order().isBlank();
+        byte[] start = after == null || ordered
+                ? after
+                : after[0] == AMONG_LATE ? null : Arrays.copyOfRange(after, 1, after.length);
+        Hits hits = moment.base.search(query.after(start));
+        // The index knows late keys as they were before. So they are left out of its answer, and compared one by one.
+        NavigableMap<byte[], byte[]> keys = new TreeMap<>(Arrays::compareUnsigned);
+        byte[] reached = null;
+        for (Hits.Hit hit : hits.hits()) {
+            reached = ordered ? hit.position() : Searches.marked(AMONG_OTHERS, hit.position());
+            if (!moment.late.containsKey(hit.key())) {
+                keys.put(reached, hit.key());
+            }
+        }
+        long count = hits.count();
+        for (byte[] key : moment.late.keySet()) {
+            Hits.Hit hit = match(query, moment.of(key), key);
+            count += (hit == null ? 0 : 1) - (match(query, moment.base, key) == null ? 0 : 1);
+            if (hit != null && !query.isCounting()) {
+                keys.put(ordered ? hit.position() : Searches.marked(AMONG_LATE, key), key);
+            }
+        }
+        return new Searches.Result(
+                hits(moment, query.table(), after == null ? keys : keys.tailMap(after, false)),
+                hits.complete() ? null : reached,
+                count,
+                hits.examined(),
+                hits.index());
+    }
+
+    private static Hits.@Nullable Hit match(Query query, Snapshot snapshot, byte[] key) throws IOException {
+        Revision revision = snapshot.find(query.table(), key);
+        return revision == null ? null : query.match(revision);
+    }
+
+    private static List<Searches.Hit> hits(Moment moment, TableName table, Map<byte[], byte[]> keysByPosition)
+            throws IOException {
+        List<Searches.Hit> hits = new ArrayList<>();
+        long bytes = 0;
+        for (Map.Entry<byte[], byte[]> key : keysByPosition.entrySet()) {
+            Row row = Objects.requireNonNull(row(
+                    moment.of(key.getValue()), table, key.getValue(), bytes < PAGE_BYTES_MAX ? VALUE_BYTES_MAX : 0));
+            hits.add(new Searches.Hit(row, key.getKey()));
+            bytes += row.size();
+        }
+        return hits;
+    }
+
+    @Override
+    public List<Reads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException {
+        Set<TableInfo> found = new LinkedHashSet<>();
+        Moment moment = moment(TableName.DEFAULT, new Footprint().addReadOfAll(), cut);
+        found.addAll(moment.base.tables());
+        found.addAll(moment.lateTables.stream()
+                .filter(name -> found.stream().noneMatch(known -> known.name().equals(name)))
+                .map(database().shard()::table)
+                .toList());
+        List<Reads.Table> tables = new ArrayList<>();
+        for (TableInfo table : found) {
+            tables.add(
+                    new Reads.Table(table, sizes ? TableSize.of(database(), table.name()) : new TableSize(0, false)));
+        }
+        return tables;
+    }
+}

@@ -1,0 +1,46 @@
+package io.blockdb.shards;
+
+import io.blockdb.db.Commit;
+import io.blockdb.db.LockedException;
+import io.blockdb.db.Operation;
+import io.blockdb.proof.CommitRecord;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The writes of one shard, and its side of two-phase commit. Every call but {@link #write} can be repeated. */
+interface Participant {
+    /** Writes a batch of this shard alone. Waits for open parts that are in the way. */
+    Commit write(Share share) throws IOException;
+
+    /**
+     * Opens a part.
+     *
+     * @throws LockedException if an older transaction is in the way; it waits for younger ones
+     */
+    CommitRecord.Part prepare(Share share, Operation.Prepare step) throws IOException;
+
+    /** Commits a transaction whose home this is. Meets other transactions as {@link #prepare} does. */
+    Commit decide(Share share, Operation.Decide step, long age) throws IOException;
+
+    /** Ends a part. */
+    void end(Operation.EndPart step) throws IOException;
+
+    /** How a transaction has ended here by now, or null. */
+    @Nullable
+    Ending outcome(String transaction) throws IOException;
+
+    /** Aborts a transaction here unless it has ended, and returns how it has. Null if it has an open part here. */
+    @Nullable
+    Ending abort(String transaction, String reason) throws IOException;
+
+    /** Whether an author has used a request id here within its lifetime. */
+    boolean knowsRequest(String author, byte[] requestId) throws IOException;
+
+    /** The transaction that a share may repeat: that of its request id, or that of its first write-once key. Or null. */
+    @Nullable
+    String earlier(Share share) throws IOException;
+
+    /** Whether a transaction that has written as many entries here has written these operations. */
+    boolean wrote(String transaction, List<Operation> operations) throws IOException;
+}

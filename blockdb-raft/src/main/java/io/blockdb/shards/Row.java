@@ -1,0 +1,30 @@
+package io.blockdb.shards;
+
+import io.blockdb.db.Revision;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A present key, as a shard has sent it. {@link Reads#revision} fetches a value that was left out.
+ *
+ * @param key the key
+ * @param sequence sequence of its newest entry, in the ledger of its shard
+ * @param value null if it was erased or left out
+ * @param leftOut length of the value if it was too large to be sent along; otherwise 0
+ * @param expiresAt as {@link Revision#expiresAt}
+ * @param erasure as {@link Revision#erasureSequence}
+ */
+public record Row(byte[] key, long sequence, byte @Nullable [] value, int leftOut, long expiresAt, long erasure) {
+    static Row of(Revision revision) {
+        return new Row(
+                revision.key(),
+                revision.sequence(),
+                revision.value(),
+                0,
+                revision.expiresAt(),
+                revision.erasureSequence());
+    }
+
+    int size() {
+        return key.length + (value == null ? 0 : value.length);
+    }
+}

@@ -1,0 +1,200 @@
+package io.blockdb.shards;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Footprint;
+import io.blockdb.db.LockedException;
+import io.blockdb.db.OpenPart;
+import io.blockdb.db.Operation;
+import io.blockdb.db.ShardLedger;
+import io.blockdb.db.Transactions;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.MemberConfig;
+import io.blockdb.raft.NotServedException;
+import io.blockdb.raft.RaftMember;
+import io.blockdb.raft.Replicas;
+import io.blockdb.raft.ShardService;
+import io.blockdb.raft.ShardService.Call;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All shards of a cluster as one database, seen from one member.
+ *
+ * <p>Threading: any thread. Methods without a future block.
+ */
+public final class Shards {
+    /** Longer than a call may wait for locks or for a leader. */
+    private static final Duration WRITE_PATIENCE = Duration.ofSeconds(12);
+
+    private static final Duration READ_PATIENCE = Duration.ofSeconds(25);
+
+    private final Replicas replicas;
+    private final Router router = new ClusterRouter();
+    private final ShardService<Participant> participants;
+    private final ShardService<Source> sources;
+    private final Coordinator coordinator;
+    private final Reads reads;
+
+    /** Answers the other members until the replicas are closed. */
+    public Shards(Replicas replicas, MemberConfig config) {
+        LongSupplier micros = config.options().environment().clock()::micros;
+        this.replicas = replicas;
+        this.participants = replicas.offer(Participant.class, WRITE_PATIENCE, this::participant);
+        this.sources = replicas.offer(
+                Source.class, READ_PATIENCE, (shard, member) -> new LocalSource(participant(shard, member)));
+        this.coordinator = new Coordinator(router, config.nodeId(), micros);
+        this.reads = new Reads(router, coordinator);
+        Recovery recovery = new Recovery(micros);
+        replicas.repeat(() -> recovery.look(led(), System.nanoTime()));
+    }
+
+    private final class ClusterRouter implements Router {
+        @Override
+        public ShardLayout layout() throws IOException {
+            return replicas.layout();
+        }
+
+        @Override
+        public <R extends @Nullable Object> R step(int shard, Call<Participant, R> call) throws IOException {
+            return participants.call(shard, call);
+        }
+
+        @Override
+        public Commit write(int shard, Share share) throws IOException {
+            return participants.callOnce(shard, participant -> participant.write(share));
+        }
+
+        @Override
+        public <R extends @Nullable Object> R read(int shard, Call<Source, R> call) throws IOException {
+            return sources.call(shard, call);
+        }
+
+        @Override
+        public Executor workers() {
+            return replicas.workers();
+        }
+    }
+
+    private LocalParticipant participant(int shard, RaftMember member) {
+        return new LocalParticipant(shard, member.openDatabase(), member::awaitCurrent, router);
+    }
+
+    private List<LocalParticipant> led() {
+        List<LocalParticipant> led = new ArrayList<>();
+        for (int shard = 0; shard < replicas.count(); shard++) {
+            RaftMember member = replicas.serving(shard);
+            if (member != null && member.isLeader()) {
+                led.add(participant(shard, member));
+            }
+        }
+        return led;
+    }
+
+    /** Where the shards are. */
+    public Replicas replicas() {
+        return replicas;
+    }
+
+    /** As {@link Replicas#layout}. */
+    public ShardLayout layout() throws IOException {
+        return replicas.layout();
+    }
+
+    /** Reads over several shards. */
+    public Reads reads() {
+        return reads;
+    }
+
+    /** Does something for all shards at once, and returns the results in their order. */
+    public <R extends @Nullable Object> List<R> each(Call<Integer, R> call) throws IOException {
+        return router.each(router.all(), call);
+    }
+
+    /** Runs something that blocks in a thread of its own. */
+    public <R extends @Nullable Object> CompletableFuture<R> start(Callable<R> task) {
+        return Blocking.start(router.workers(), task);
+    }
+
+    /**
+     * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a batch of one shard
+     * that this member holds.
+     */
+    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) throws IOException {
+        Split split = Split.of(layout(), batch);
+        int home = split.home();
+        RaftMember member = split.parts().isEmpty() ? replicas.acquire(home) : null;
+        if (member == null) {
+            return start(() -> coordinator.write(split));
+        }
+        return Blocking.start(Runnable::run, () -> participant(home, member).propose(split.share(home), answers))
+                .thenCompose(proposed -> proposed)
+                .whenComplete((commit, failure) -> replicas.release(home))
+                .thenApply(commit -> new Written(home, commit, null))
+                .exceptionallyCompose(failure -> failure.getCause() instanceof LockedException
+                        ? start(() -> coordinator.write(split))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Whether an author has used a request id for a batch with this home. */
+    public boolean knowsRequest(int home, String author, byte[] requestId) throws IOException {
+        return router.step(home, shard -> shard.knowsRequest(author, requestId));
+    }
+
+    /**
+     * Completes once no committed transaction has yet to write a key into this member's replica, which must be current. A
+     * read of that one key is linearizable afterwards.
+     */
+    public CompletableFuture<?> awaitWritten(int shard, TableName table, byte[] key) throws IOException {
+        RaftMember member = replicas.held(shard);
+        if (member == null) {
+            throw new NotServedException("shard " + shard + " has just moved away from this member");
+        }
+        LocalParticipant replica = participant(shard, member);
+        List<OpenPart> parts = replica.writing(
+                new Footprint().addRead(table, key), replica.database().snapshot());
+        return parts.isEmpty() ? CompletableFuture.completedFuture(parts) : start(() -> replica.endIfDecided(parts));
+    }
+
+    /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */
+    public Commit define(Operation operation, String author) throws IOException {
+        return new Definitions(router, coordinator, reads).change(operation, author);
+    }
+
+    /**
+     * Begins a transaction. This member's replica of shard 0 must be current, because it knows the tables.
+     *
+     * @param id as in {@link Transactions#begin(String)}
+     */
+    public ShardTransaction begin(String id, String author, boolean readOnly) throws IOException {
+        ShardLedger first =
+                Objects.requireNonNull(replicas.held(0)).openDatabase().shard();
+        return new ShardTransaction(
+                router, coordinator, table -> first.table(table).policy(), id, author, readOnly);
+    }
+
+    /** The decision to commit a transaction, or null if there is none so far. */
+    public @Nullable Ending decision(String id) throws IOException {
+        return coordinator.decision(id);
+    }
+
+    /** Returns once all parts of a transaction with this {@link #decision} have written their entries. */
+    public void complete(String id, Ending decision) throws IOException {
+        coordinator.complete(id, decision);
+    }
+
+    /** Aborts a transaction unless it was committed, and returns how it has ended. All shards must answer. */
+    public Ending settle(String id, String reason) throws IOException {
+        return coordinator.settle(id, reason);
+    }
+}

@@ -1,0 +1,67 @@
+package io.blockdb.shards;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Query;
+import io.blockdb.db.ShardLedger;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reads of one shard. Every call can be repeated. Without a cut, a read sees every write that was acknowledged before
+ * it.
+ */
+interface Source {
+    /** In place of a time: the newest block. */
+    long NOW = -1;
+
+    /** The end of a block, and what the blocks before it need of other ledgers. */
+    record Head(long height, long entries, List<ShardLedger.Dependency> needs) {}
+
+    /**
+     * The state of some keys.
+     *
+     * @param newest the highest sequence of their entries, or -1
+     * @param whole whether no committed transaction has yet to write one of them
+     */
+    record Stamp(long height, long newest, boolean whole) {}
+
+    /**
+     * The first keys of a listing.
+     *
+     * @param more whether keys may follow
+     * @param entries with {@code time}, what a condition needs to know of the snapshot that was read
+     */
+    record Page(List<Row> rows, boolean more, long entries, long time) {}
+
+    /** A {@link Query} without its position. */
+    record Question(TableName table, String where, String order, int limit, long scanMax, boolean counting) {
+        Query query() {
+            Query query = Query.of(table).where(where).order(order).limit(limit).scanMax(scanMax);
+            return counting ? query.counting() : query;
+        }
+    }
+
+    /**
+     * The newest block, or the last one that is not later than a time.
+     *
+     * @param from the first sequence whose needs are listed
+     */
+    Head head(long time, long from) throws IOException;
+
+    long entries(Cut cut) throws IOException;
+
+    Stamp stamp(TableName table, List<byte[]> keys) throws IOException;
+
+    /** A key with its block, or null if it is absent. */
+    Reads.@Nullable Found find(TableName table, byte[] key, @Nullable Cut cut) throws IOException;
+
+    /** The entry of a key with a sequence, with its value however large. */
+    Row fetch(TableName table, byte[] key, long sequence) throws IOException;
+
+    Page list(Listing listing, int limit, @Nullable Cut cut) throws IOException;
+
+    Searches.Result search(Question question, byte @Nullable [] after, Cut cut) throws IOException;
+
+    List<Reads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException;
+}

@@ -23,6 +23,7 @@ import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,9 +89,14 @@ record Serving(
     }
 
     /** A member of a cluster, or a node that is alone: then Raft is not even loaded. */
-    private static Node startNode(ServerConfig config, Options options) {
+    private static Node startNode(ServerConfig config, Options options) throws IOException {
         if (config.cluster().clustered()) {
             return MemberNode.start(config, options);
+        }
+        if (Files.exists(config.database().dataDir().resolve("shards"))) {
+            throw new IOException(
+                    config.database().dataDir()
+                            + " belongs to a cluster with shards: set shards in [cluster] as it was when the cluster was created");
         }
         ServerConfig.Server address = config.server();
         return EmbeddedNode.start(

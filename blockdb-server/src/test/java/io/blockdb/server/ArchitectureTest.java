@@ -45,6 +45,8 @@ class ArchitectureTest {
                             "org.eclipse.jetty..",
                             "jakarta.servlet..",
                             "kotlin..",
+                            "io.blockdb.raft",
+                            "io.blockdb.shards",
                             "com.fasterxml.jackson.core..",
                             "io.blockdb.ledger",
                             "io.blockdb.locks"),
@@ -57,7 +59,7 @@ class ArchitectureTest {
                             "io.prometheus.metrics..",
                             "com.fasterxml.jackson.core.."),
             ".security", List.of("com.fasterxml.jackson.core.."),
-            ".node", List.of("io.blockdb.io", "io.blockdb.raft"),
+            ".node", List.of("io.blockdb.io", "io.blockdb.raft", "io.blockdb.shards"),
             ".config", List.of("org.tomlj..", "io.blockdb.io", "com.sun.management.."));
 
     /** The JDK, annotations, logging, and the public packages of the engine. */

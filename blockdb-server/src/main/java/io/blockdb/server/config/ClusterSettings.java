@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.proof.ShardLayout;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -107,6 +108,25 @@ final class ClusterSettings {
             "1000",
             "Milliseconds by which the clocks of two nodes may differ before that is reported.",
             "A node whose clock differs from most others by more does not lead.");
+    static final Setting<Integer> SHARDS = new Setting<>(
+                    SECTION,
+                    "shards",
+                    Kinds.whole(1, ShardLayout.SHARDS_MAX),
+                    "1",
+                    "Over how many ledgers the keys are spread. The same on all nodes, and fixed when the cluster is created.")
+            .flag("--shards");
+    static final Setting<Integer> REPLICATION_FACTOR = new Setting<>(
+            SECTION,
+            "replication_factor",
+            Kinds.whole(3, 9),
+            "3",
+            "With shards: how many nodes hold each. All nodes hold shard 0. Fixed when the cluster is created.");
+    static final Setting<Long> MOVE_BYTES_PER_SECOND = new Setting<>(
+            SECTION,
+            "move_bytes_per_second",
+            Kinds.size(0, 1L << 40, false),
+            "32MB",
+            "With shards: how fast this node copies a shard that moves to it. \"0B\": without a limit.");
     static final Setting<Boolean> ENABLE_TRANSACTIONS = new Setting<>(
             SECTION,
             "enable_transactions",
@@ -134,6 +154,9 @@ final class ClusterSettings {
             HEARTBEAT_INTERVAL,
             ELECTION_TIMEOUT,
             MAX_CLOCK_SKEW,
+            SHARDS,
+            REPLICATION_FACTOR,
+            MOVE_BYTES_PER_SECOND,
             ENABLE_TRANSACTIONS,
             TRANSACTION_TIMEOUT);
 
@@ -172,6 +195,9 @@ final class ClusterSettings {
                 values.get(HEARTBEAT_INTERVAL),
                 values.get(ELECTION_TIMEOUT),
                 values.get(MAX_CLOCK_SKEW),
+                values.get(SHARDS),
+                values.get(REPLICATION_FACTOR),
+                values.get(MOVE_BYTES_PER_SECOND),
                 values.get(ENABLE_TRANSACTIONS),
                 values.get(TRANSACTION_TIMEOUT));
     }

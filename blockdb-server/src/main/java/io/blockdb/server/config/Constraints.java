@@ -33,6 +33,14 @@ final class Constraints {
                 && !values.get(ClusterSettings.JOIN).isEmpty()) {
             add(values, complaints, ClusterSettings.JOIN, "cannot be set together with cluster.peers");
         }
+        if (values.get(ClusterSettings.SHARDS) > 1
+                && RedisSettings.config(values).enabled()) {
+            add(
+                    values,
+                    complaints,
+                    RedisSettings.PORT,
+                    "needs cluster.shards = 1: the Redis protocol serves one ledger");
+        }
         raftPort(values, complaints);
         memberCertificate(values, complaints);
     }
@@ -61,7 +69,8 @@ final class Constraints {
     /** The other members must know both ports of this one, so the system cannot choose them. */
     private static void raftPort(Values values, Complaints complaints) {
         boolean clustered = !values.get(ClusterSettings.PEERS).isEmpty()
-                || !values.get(ClusterSettings.JOIN).isEmpty();
+                || !values.get(ClusterSettings.JOIN).isEmpty()
+                || values.get(ClusterSettings.SHARDS) > 1;
         int port = values.get(ServerSettings.PORT);
         if (clustered && port == 0) {
             add(values, complaints, ServerSettings.PORT, "must be given for a member of a cluster");

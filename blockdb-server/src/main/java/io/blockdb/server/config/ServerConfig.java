@@ -205,6 +205,9 @@ public record ServerConfig(
      * @param heartbeatInterval time between the leader's heartbeats; at most half of {@code electionTimeout}
      * @param electionTimeout minimum time that a node waits for its leader
      * @param maxClockSkew largest difference between the clocks of two nodes that is not reported
+     * @param shards over how many ledgers the keys are spread. With more than one, a node without peers is a cluster of one
+     * @param replicationFactor how many nodes hold each shard
+     * @param moveBytesPerSecond how fast this node copies a shard; 0: without a limit
      * @param enableTransactions whether transactions that span several requests are available
      * @param transactionTimeout time after which an unfinished transaction is rolled back
      */
@@ -221,11 +224,14 @@ public record ServerConfig(
             Duration heartbeatInterval,
             Duration electionTimeout,
             Duration maxClockSkew,
+            int shards,
+            int replicationFactor,
+            long moveBytesPerSecond,
             boolean enableTransactions,
             Duration transactionTimeout) {
         /** Whether this node is part of a cluster, or is about to join one. */
         public boolean clustered() {
-            return !peers.isEmpty() || join != null;
+            return !peers.isEmpty() || join != null || shards > 1;
         }
 
         /** Whether the nodes share a secret. */
@@ -339,6 +345,9 @@ public record ServerConfig(
                 cluster.heartbeatInterval,
                 cluster.electionTimeout,
                 cluster.maxClockSkew,
+                cluster.shards,
+                cluster.replicationFactor,
+                cluster.moveBytesPerSecond,
                 cluster.enableTransactions,
                 cluster.transactionTimeout);
         return new ServerConfig(database, server, tls, limits, joining, auth, logging, redis);

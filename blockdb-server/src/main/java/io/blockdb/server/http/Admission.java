@@ -57,7 +57,10 @@ final class Admission {
             ctx.attribute(Asked.CALLER, gate.enabled() ? Caller.NOBODY : Caller.ANYBODY);
             return;
         }
-        Caller caller = gate.admit(facts(ctx), access == Access.READ);
+        String relayed = Relay.principal(ctx);
+        Caller caller = relayed == null || relayed.isEmpty()
+                ? gate.admit(facts(ctx), access == Access.READ)
+                : gate.passedOn(relayed);
         ctx.attribute(Asked.CALLER, caller);
         hosts.check(ctx, caller);
         origins.check(ctx, caller, stream);

@@ -72,6 +72,10 @@ final class Body {
      */
     static Handler first(int bytesMax, Duration timeout, Handler next) {
         return ctx -> {
+            if (ctx.attribute(BYTES) != null) { // The shard was chosen by the body.
+                next.handle(ctx);
+                return;
+            }
             checkType(ctx);
             Body body = new Body(ctx, bytesMax, timeout);
             if (body.read()) {

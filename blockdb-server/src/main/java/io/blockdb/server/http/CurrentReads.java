@@ -4,6 +4,7 @@ import io.blockdb.server.node.Consistency;
 import io.blockdb.server.node.Node;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
+import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -20,14 +21,41 @@ final class CurrentReads {
     private static final long LAG_MILLIS_MAX = 86_400_000;
     private static final long LAG_MILLIS = 1_000;
 
+    private static final String ALSO = "io.blockdb.also-await";
+
+    /** What a read waits for once the node is current. */
+    @FunctionalInterface
+    interface Wait {
+        CompletableFuture<?> begin() throws IOException;
+    }
+
     private CurrentReads() {}
+
+    /** Has a request wait for something more, unless any old answer will do. */
+    static void alsoAwait(Context ctx, Wait wait) {
+        ctx.attribute(ALSO, wait);
+    }
+
+    private static CompletableFuture<?> then(CompletableFuture<Void> current, @Nullable Wait wait) {
+        return wait == null
+                ? current
+                : current.thenCompose(now -> {
+                    try {
+                        return wait.begin();
+                    } catch (IOException e) {
+                        throw new CompletionException(e);
+                    }
+                });
+    }
 
     /** A handler that calls another one once the node is current. */
     static Handler first(Node node, Handler read) {
         return ctx -> {
             Consistency consistency = consistency(ctx.queryParam("consistency"));
             long lag = Asked.number(ctx, "max_lag_ms", 0, LAG_MILLIS_MAX, LAG_MILLIS);
-            CompletableFuture<Void> current = node.awaitCurrent(consistency, lag);
+            CompletableFuture<?> current = then(
+                    node.awaitCurrent(consistency, lag),
+                    consistency == Consistency.EVENTUAL ? null : ctx.attribute(ALSO));
             if (current.isDone()) {
                 current.join();
                 read(ctx, node, read);

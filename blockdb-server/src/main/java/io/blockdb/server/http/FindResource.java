@@ -42,7 +42,7 @@ final class FindResource {
         Asked.caller(ctx).requireRead(table);
         ByteText encoding = Asked.encoding(ctx);
         boolean keysOnly = Asked.truth(ctx, "keys_only");
-        Query query = query(ctx, table);
+        Query query = query(ctx, table, limits);
         Snapshot snapshot = ReadResource.snapshot(ctx, db);
         String cursor = ctx.queryParam("cursor");
         if (cursor != null) {
@@ -69,7 +69,7 @@ final class FindResource {
         }));
     }
 
-    private Query query(Context ctx, TableName table) {
+    static Query query(Context ctx, TableName table, ServerConfig.Limits limits) {
         int limit = (int)
                 Asked.number(ctx, "limit", 1, limits.pageEntries(), Math.min(ENTRIES_BY_DEFAULT, limits.pageEntries()));
         Query query = Query.of(table)

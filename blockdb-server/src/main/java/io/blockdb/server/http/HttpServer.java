@@ -111,6 +111,10 @@ public final class HttpServer implements AutoCloseable {
         config.jetty.modifyHttpConfiguration(this::limit);
         config.jetty.modifyServer(this::wrap);
         config.jetty.addConnector(this::connector);
+        Relay relay = routes.relay();
+        if (relay != null) {
+            config.jetty.addConnector(relay::connector);
+        }
         routes.register(config.routes);
     }
 

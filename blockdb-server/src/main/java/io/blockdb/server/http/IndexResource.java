@@ -24,9 +24,13 @@ final class IndexResource {
         this.node = node;
     }
 
-    List<Route> routes() {
+    List<Route> reads() {
         return List.of(
-                new Route(HandlerType.GET, "/api/v1/indexes", Access.READ, CurrentReads.first(node, this::list)),
+                new Route(HandlerType.GET, "/api/v1/indexes", Access.READ, CurrentReads.first(node, this::list)));
+    }
+
+    List<Route> changes() {
+        return List.of(
                 new Route(HandlerType.POST, "/api/v1/indexes", Access.ADMIN, Body.small(this::create)),
                 new Route(HandlerType.DELETE, "/api/v1/indexes/{name}", Access.ADMIN, this::delete));
     }

@@ -3,11 +3,13 @@ package io.blockdb.server.http;
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.BlockDb;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;
 import io.javalin.http.Context;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Selects the ledger of a request. A server keeps one ledger, and refuses requests for another. */
+/** Selects the ledger of a request, and refuses requests for a ledger that is not kept here. */
 final class Ledgers {
     private Ledgers() {}
 
@@ -35,10 +37,33 @@ final class Ledgers {
      * @throws Problem if the query names another
      * @throws UnavailableException if the query names a ledger, and the database is not available now
      */
-    static void check(Context ctx, Node node) throws UnavailableException {
-        if (ctx.queryParam("ledger") != null) {
+    static void check(Context ctx, Node node) throws IOException {
+        NodeShards shards = node.shards();
+        if (shards != null) {
+            int unused = shard(ctx, shards);
+        } else if (ctx.queryParam("ledger") != null) {
             BlockDb unused = asked(ctx, node);
         }
+    }
+
+    /**
+     * The shard whose ledger the query names. If it names none, shard 0.
+     *
+     * @throws Problem if it names a ledger of another cluster
+     */
+    static int shard(Context ctx, NodeShards shards) throws IOException {
+        String ledger = ctx.queryParam("ledger");
+        for (int shard = 0; shard < shards.count(); shard++) {
+            if (ledger == null
+                    || ledger.equals(shards.all().layout().ledger(shard).toString())) {
+                return shard;
+            }
+        }
+        throw new Problem(
+                        Problem.Kind.NOT_FOUND,
+                        "there is no ledger '" + Shown.text(String.valueOf(ledger))
+                                + "' in this cluster: see /api/v1/ledger/checkpoints")
+                .with("reason", "NO_SUCH_LEDGER");
     }
 
     /** The id of a database's ledger in hex; empty if it does not have one yet. */

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread; one verification at a time.
  */
 final class MaintenanceResource {
-    private static final int BODY_BYTES_MAX = 256 << 10;
+    static final int BODY_BYTES_MAX = 256 << 10;
 
     /** How long an erasure waits for the members of the cluster. Clients give up later. */
     private static final long ERASE_WAIT_MILLIS = 10_000;
@@ -190,12 +190,21 @@ final class MaintenanceResource {
         json.writeEndObject();
     }
 
+    /** The body of a request to erase a value. */
+    static JsonBody erasure(Context ctx) {
+        return JsonBody.of(ctx, "table", "key", "encoding", "sequence_number", "reason", "wait_ms");
+    }
+
+    static byte[] erasedKey(JsonBody erasure) {
+        return Asked.checkedKey(
+                ByteText.named(erasure.text("encoding")).decode("key", erasure.needed("key")), "the key");
+    }
+
     private void erase(Context ctx) throws IOException {
-        JsonBody body = JsonBody.of(ctx, "table", "key", "encoding", "sequence_number", "reason", "wait_ms");
+        JsonBody body = erasure(ctx);
         BlockDb db = Ledgers.asked(ctx, node);
         TableName table = Asked.table(body.text("table"));
-        byte[] key =
-                Asked.checkedKey(ByteText.named(body.text("encoding")).decode("key", body.needed("key")), "the key");
+        byte[] key = erasedKey(body);
         String reason = body.needed("reason");
         long sequence = body.number("sequence_number", -1);
         if (sequence < 0) {

@@ -2,7 +2,6 @@ package io.blockdb.server.http;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.BlockDb;
-import io.blockdb.db.Transaction;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +14,7 @@ final class OpenTransaction {
     private final String id;
     private final String author;
     private final BlockDb database;
-    private final Transaction transaction;
+    private final ServedTransaction transaction;
     private final boolean readOnly;
 
     /** Completed when the transaction has ended. */
@@ -38,7 +37,7 @@ final class OpenTransaction {
     private int operations;
 
     /** @param author id of the principal that has begun it */
-    OpenTransaction(String id, String author, BlockDb database, Transaction transaction, boolean readOnly) {
+    OpenTransaction(String id, String author, BlockDb database, ServedTransaction transaction, boolean readOnly) {
         this.id = id;
         this.author = author;
         this.database = database;
@@ -58,7 +57,7 @@ final class OpenTransaction {
         return database;
     }
 
-    Transaction transaction() {
+    ServedTransaction transaction() {
         return transaction;
     }
 

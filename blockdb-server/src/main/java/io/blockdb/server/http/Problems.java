@@ -6,12 +6,14 @@ import io.blockdb.db.ConflictException;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.LockTimeoutException;
+import io.blockdb.db.LockedException;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.WithheldException;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.locks.DeadlockException;
+import io.blockdb.raft.NotServedException;
 import io.blockdb.server.node.ChangeRefusedException;
 import io.blockdb.server.node.NoLeaderException;
 import io.blockdb.server.node.UnavailableException;
@@ -55,14 +57,14 @@ public final class Problems {
             return of(failure.getCause(), request);
         }
         String message = String.valueOf(failure.getMessage());
-        if (failure instanceof RefusedException refused) {
+        if (failure instanceof RefusedException refused && !(failure instanceof LockedException)) {
             return refused(refused, message);
         }
         if (failure instanceof DeadlockException) {
             return new Problem(Problem.Kind.CONFLICT, message + "; the transaction was aborted: begin it again")
                     .with("reason", "DEADLOCK");
         }
-        if (failure instanceof LockTimeoutException) {
+        if (failure instanceof LockTimeoutException || failure instanceof LockedException) {
             return new Problem(Problem.Kind.LOCKED, message)
                     .with("reason", "LOCK_TIMEOUT")
                     .retryAfter(RETRY_AFTER_SECONDS);
@@ -85,7 +87,7 @@ public final class Problems {
         if (failure instanceof DiskFullException) {
             return new Problem(Problem.Kind.DISK_FULL, message);
         }
-        if (failure instanceof UnavailableException) {
+        if (failure instanceof UnavailableException || failure instanceof NotServedException) {
             return new Problem(Problem.Kind.NOT_READY, message).retryAfter(RETRY_AFTER_SECONDS);
         }
         if (failure instanceof NoLeaderException) {

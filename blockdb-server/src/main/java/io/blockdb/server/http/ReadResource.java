@@ -23,6 +23,9 @@ import java.util.List;
  * <p>Threading: any thread.
  */
 final class ReadResource {
+    /** The context attribute with the height that {@code at} means for the key, if it names a moment of all shards. */
+    static final String HEIGHT = "io.blockdb.height";
+
     private final Node node;
     private final ServerConfig.Limits limits;
 
@@ -126,6 +129,10 @@ final class ReadResource {
         String at = ctx.queryParam("at");
         if (at == null) {
             return db.snapshot();
+        }
+        Long height = ctx.attribute(HEIGHT);
+        if (height != null) {
+            return db.snapshotAt(height);
         }
         boolean isTime = at.indexOf('-', 1) > 0;
         long moment = isTime ? Asked.time("at", at) : Asked.number(ctx, "at", 0, Long.MAX_VALUE, -1);

@@ -3,6 +3,7 @@ package io.blockdb.server.http;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.Sources;
@@ -18,10 +19,14 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All routes, and what happens before and after each request.
@@ -51,6 +56,7 @@ public final class Routes {
     private final Admission admission;
     private final QueryParameters parameters;
     private final Delivery delivery;
+    private final @Nullable Relay relay;
 
     Routes(
             HttpSettings settings,
@@ -72,15 +78,11 @@ public final class Routes {
         this.delivery = new Delivery(settings.compression());
         WriteResource writes = new WriteResource(node, answers, settings);
         all.addAll(writes.routes());
-        all.addAll(new ReadResource(node, settings.limits()).routes());
-        all.addAll(new ScanResource(node, settings.limits()).routes());
-        all.addAll(new FindResource(node, settings.limits()).routes());
-        all.addAll(new IndexResource(node).routes());
-        all.addAll(new TableResource(node).routes());
-        all.addAll(new LedgerResource(node).routes());
-        all.addAll(new BlockResource(node, settings.limits()).routes());
         Integrity integrity = new Integrity(monitoring.warnings());
-        all.addAll(new MaintenanceResource(node, clock, integrity).routes());
+        Function<Node, List<Route>> ofLedger = ledger -> ofLedger(ledger, writes, clock, integrity);
+        all.addAll(ofLedger.apply(node));
+        all.addAll(new IndexResource(node).changes());
+        all.addAll(new TableResource(node).changes());
         all.addAll(new HealthResource(node, monitoring, integrity).routes());
         all.addAll(new StatsResource(node, monitoring).routes());
         all.addAll(new ClusterResource(node).routes());
@@ -90,12 +92,39 @@ public final class Routes {
         this.parameters = docs.parameters();
         all.addAll(docs.routes());
         all.addAll(more);
-        all.addAll(new TableRoutes(node, writes, settings.limits()).routes());
+        all.addAll(new TableRoutes(node, writes, settings.limits()).changes());
+        NodeShards shards = node.shards();
+        this.relay = shards == null ? null : new Relay(shards);
+        if (shards != null && relay != null) {
+            Map<String, Handler> merged = new HashMap<>(new ShardListings(shards, settings.limits()).handlers());
+            all.replaceAll(new ShardRoutes(shards, relay, ofLedger, merged)::adapt);
+        }
         if (!settings.tableRoutes()) {
             all.removeIf(route -> TablePaths.isTemplate(route.template()));
         }
         all.sort(Comparator.comparing(Route::template)
                 .thenComparing(route -> route.method().name()));
+    }
+
+    /** The routes that use one ledger. With shards, each shard has them. */
+    private List<Route> ofLedger(Node ledger, WriteResource writes, InstantSource clock, Integrity integrity) {
+        List<Route> routes = new ArrayList<>();
+        routes.addAll(new ReadResource(ledger, settings.limits()).routes());
+        routes.addAll(new ScanResource(ledger, settings.limits()).routes());
+        routes.addAll(new FindResource(ledger, settings.limits()).routes());
+        routes.addAll(new IndexResource(ledger).reads());
+        routes.addAll(new TableResource(ledger).reads());
+        routes.addAll(new TableRoutes(ledger, writes, settings.limits()).reads());
+        routes.addAll(new LedgerResource(ledger).routes());
+        routes.addAll(new BlockResource(ledger, settings.limits()).routes());
+        routes.addAll(new MaintenanceResource(ledger, clock, integrity).routes());
+        return routes;
+    }
+
+    /** Null without shards. */
+    @Nullable
+    Relay relay() {
+        return relay;
     }
 
     /** All routes, ordered by template and method. */
@@ -142,7 +171,8 @@ public final class Routes {
         if (ctx.path().startsWith("/health")) {
             return; // Health checks must get through especially when the server is overloaded.
         }
-        String address = Sources.of(ctx.ip());
+        // The member that has passed on a request has counted it for its address.
+        String address = relay != null && Relay.principal(ctx) != null ? RequestIds.of(ctx) : Sources.of(ctx.ip());
         if (!addresses.take(address)) {
             throw new Problem(
                             Problem.Kind.RATE_LIMITED,

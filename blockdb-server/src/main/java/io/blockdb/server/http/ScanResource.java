@@ -48,18 +48,14 @@ final class ScanResource {
         KeyRange asked = range(ctx, encoding);
         boolean counting = Asked.truth(ctx, "count");
         boolean keysOnly = Asked.truth(ctx, "keys_only");
-        if (counting && ctx.queryParam("limit") != null) {
-            throw Problem.invalid("limit cannot be combined with count, which counts every key");
-        }
-        int limit = (int)
-                Asked.number(ctx, "limit", 1, limits.pageEntries(), Math.min(ENTRIES_BY_DEFAULT, limits.pageEntries()));
+        int limit = limit(ctx, limits);
         boolean reverse = Asked.truth(ctx, "reverse") && !counting;
         Snapshot snapshot = ReadResource.snapshot(ctx, db);
         String cursorText = ctx.queryParam("cursor");
         if (cursorText != null) {
             PageCursor at = PageCursor.parse(cursorText, Ledgers.id(db));
             snapshot = at.snapshot(db);
-            asked = reverse ? KeyRange.between(asked.from(), behind(at.key())) : KeyRange.between(at.key(), asked.to());
+            asked = rest(asked, at.key(), reverse);
         }
         Snapshot counted = snapshot.announcing(ReadBudget.values(ctx));
         Snapshot seen = Asked.truth(ctx, "expired") ? counted.withExpired() : counted;
@@ -123,9 +119,20 @@ final class ScanResource {
         return key.length;
     }
 
-    /** The smallest key that is greater than this one. */
-    private static byte[] behind(byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
+    /** The most entries of a page. */
+    static int limit(Context ctx, ServerConfig.Limits limits) {
+        if (Asked.truth(ctx, "count") && ctx.queryParam("limit") != null) {
+            throw Problem.invalid("limit cannot be combined with count, which counts every key");
+        }
+        return (int)
+                Asked.number(ctx, "limit", 1, limits.pageEntries(), Math.min(ENTRIES_BY_DEFAULT, limits.pageEntries()));
+    }
+
+    /** What is left of a range for a page that begins with a key. */
+    static KeyRange rest(KeyRange range, byte[] key, boolean reverse) {
+        return reverse
+                ? KeyRange.between(range.from(), Arrays.copyOf(key, key.length + 1))
+                : KeyRange.between(key, range.to());
     }
 
     /** Writes a key with its value. Returns their length. */
@@ -154,7 +161,7 @@ final class ScanResource {
         return key.length + (value == null ? 0L : value.length);
     }
 
-    private static KeyRange range(Context ctx, ByteText encoding) {
+    static KeyRange range(Context ctx, ByteText encoding) {
         byte[] prefix = bytes(ctx, "prefix", encoding);
         byte[] from = bytes(ctx, "from", encoding);
         byte[] to = bytes(ctx, "to", encoding);

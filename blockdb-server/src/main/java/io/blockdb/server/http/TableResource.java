@@ -14,6 +14,7 @@ import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lists, creates and alters tables.
@@ -28,9 +29,12 @@ final class TableResource {
         this.node = node;
     }
 
-    List<Route> routes() {
+    List<Route> reads() {
+        return List.of(new Route(HandlerType.GET, "/api/v1/tables", Access.READ, CurrentReads.first(node, this::list)));
+    }
+
+    List<Route> changes() {
         return List.of(
-                new Route(HandlerType.GET, "/api/v1/tables", Access.READ, CurrentReads.first(node, this::list)),
                 new Route(HandlerType.POST, "/api/v1/tables", Access.ADMIN, Body.small(this::create)),
                 new Route(HandlerType.PATCH, "/api/v1/tables/{name}", Access.ADMIN, Body.small(this::alter)),
                 // For clients without PATCH, such as the JDK's HttpURLConnection.
@@ -42,27 +46,37 @@ final class TableResource {
         Snapshot snapshot = ReadResource.snapshot(ctx, db);
         Caller caller = Asked.caller(ctx);
         boolean sizes = Asked.truth(ctx, "sizes");
-        List<TableInfo> tables = snapshot.tables().stream()
-                .filter(table -> caller.mayAudit() || caller.mayRead(table.name()) || caller.mayWrite(table.name()))
-                .toList();
+        List<TableInfo> tables = snapshot.tables();
         ctx.contentType("application/json").result(Json.success(json -> {
             json.writeStringField("ledger_id", Ledgers.id(db));
             json.writeNumberField("height", snapshot.height());
             json.writeNumberField("entries", snapshot.sequence());
             json.writeArrayFieldStart("tables");
             for (TableInfo table : tables) {
-                json.writeStartObject();
-                table(json, table.name(), table.policy(), table.erasable());
-                json.writeBooleanField("declared", table.declared());
-                if (sizes && (caller.mayAudit() || caller.mayRead(table.name()))) {
-                    TableSize size = TableSize.of(db, table.name());
-                    json.writeNumberField("entries", size.entries());
-                    json.writeBooleanField("entries_estimated", size.estimated());
-                }
-                json.writeEndObject();
+                listed(json, caller, table, sizes && seesSize(caller, table) ? TableSize.of(db, table.name()) : null);
             }
             json.writeEndArray();
         }));
+    }
+
+    private static boolean seesSize(Caller caller, TableInfo table) {
+        return caller.mayAudit() || caller.mayRead(table.name());
+    }
+
+    /** Writes what a caller may know of a table, which may be nothing. */
+    static void listed(JsonGenerator json, Caller caller, TableInfo table, @Nullable TableSize size)
+            throws IOException {
+        if (!seesSize(caller, table) && !caller.mayWrite(table.name())) {
+            return;
+        }
+        json.writeStartObject();
+        table(json, table.name(), table.policy(), table.erasable());
+        json.writeBooleanField("declared", table.declared());
+        if (size != null && seesSize(caller, table)) {
+            json.writeNumberField("entries", size.entries());
+            json.writeBooleanField("entries_estimated", size.estimated());
+        }
+        json.writeEndObject();
     }
 
     private static void table(JsonGenerator json, TableName name, TablePolicy policy, boolean erasable)

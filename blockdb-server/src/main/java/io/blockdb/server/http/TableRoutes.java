@@ -15,6 +15,7 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.WriteRequest.Write;
 import io.blockdb.server.node.Consistency;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.ForbiddenException;
 import io.javalin.http.Context;
@@ -47,11 +48,15 @@ final class TableRoutes {
         this.limits = limits;
     }
 
-    List<Route> routes() {
+    List<Route> changes() {
         return List.of(
                 new Route(HandlerType.PUT, TablePaths.KEY, Access.WRITE, bodied(this::put)),
+                new Route(HandlerType.DELETE, TablePaths.KEY, Access.WRITE, this::delete));
+    }
+
+    List<Route> reads() {
+        return List.of(
                 new Route(HandlerType.GET, TablePaths.KEY, Access.READ, CurrentReads.first(node, this::get)),
-                new Route(HandlerType.DELETE, TablePaths.KEY, Access.WRITE, this::delete),
                 new Route(HandlerType.GET, TablePaths.STORE, Access.READ, CurrentReads.first(node, this::store)),
                 new Route(HandlerType.GET, TablePaths.KEYS, Access.READ, CurrentReads.first(node, this::keys)),
                 new Route(
@@ -94,9 +99,9 @@ final class TableRoutes {
                 ctx,
                 List.of(write),
                 200,
-                commit -> Json.object(json -> {
-                    json.writeNumberField("sequence_number", commit.sequence());
-                    WriteResource.place(json, commit);
+                stored -> Json.object(json -> {
+                    json.writeNumberField("sequence_number", stored.commit().sequence());
+                    WriteResource.place(json, stored.commit());
                 }));
     }
 
@@ -108,8 +113,14 @@ final class TableRoutes {
             return true;
         }
         try (Cursor cursor = db.snapshot().withExpired().cursor(table, KeyRange.all())) {
-            return cursor.first();
+            if (cursor.first()) {
+                return true;
+            }
         }
+        NodeShards shards = node.shards();
+        return shards != null
+                && shards.all().reads().tables(false, null).stream()
+                        .anyMatch(each -> each.info().name().equals(table));
     }
 
     private void create(Caller caller, TableName table) throws IOException {
@@ -195,7 +206,7 @@ final class TableRoutes {
     }
 
     /** Writes an entry as a field. An erased value is null. */
-    private static void write(JsonGenerator json, ByteText encoding, Revision revision) throws IOException {
+    static void write(JsonGenerator json, ByteText encoding, Revision revision) throws IOException {
         byte[] value = revision.value();
         check(encoding, revision.key(), value);
         json.writeFieldName(encoding.show(revision.key()));
@@ -207,7 +218,7 @@ final class TableRoutes {
     }
 
     /** Refuses bytes that are not text: these answers have no place to say that a single one is in base64. */
-    private static void check(ByteText encoding, byte[] key, byte @Nullable [] value) {
+    static void check(ByteText encoding, byte[] key, byte @Nullable [] value) {
         if (encoding.able(key, value) != encoding) {
             throw new Problem(
                     Problem.Kind.NOT_ACCEPTABLE,

@@ -14,8 +14,11 @@ import io.blockdb.server.http.TransactionEntries.Wanted;
 import io.blockdb.server.http.TransactionEntries.Work;
 import io.blockdb.server.node.Consistency;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.Caller;
+import io.blockdb.shards.Ending;
+import io.blockdb.shards.ShardTransaction;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -183,11 +186,8 @@ final class TransactionCalls {
         try {
             TransactionEntries.requireWritable(held);
             return held.transaction()
-                    .lockAsync(wanted.table(), wanted.key())
-                    .thenCompose(locked -> later(() -> {
-                        byte[] unused = held.transaction().getForUpdate(wanted.table(), wanted.key());
-                        return Answer.of(entries.get(held, wanted));
-                    }));
+                    .lock(wanted.table(), wanted.key(), threads)
+                    .thenCompose(locked -> later(() -> Answer.of(entries.get(held, wanted))));
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -217,9 +217,14 @@ final class TransactionCalls {
         random.nextBytes(bytes);
         String id = node.nodeId() + AFTER_NODE + HexFormat.of().formatHex(bytes);
         BlockDb db = node.database();
+        NodeShards shards = node.shards();
+        ShardTransaction spread = shards == null ? null : shards.all().begin(id, caller.id(), readOnly);
         Transaction begun =
                 readOnly ? db.transactions().beginReadOnly() : db.transactions().begin(id);
-        transactions.add(new OpenTransaction(id, caller.id(), db, begun.author(caller.id()), readOnly), timeout);
+        ServedTransaction served = shards == null || spread == null
+                ? new LedgerTransaction(node, db, begun.author(caller.id()))
+                : new SpreadTransaction(shards, spread, begun);
+        transactions.add(new OpenTransaction(id, caller.id(), db, served, readOnly), timeout);
         return new Answer(201, 0, Json.success(json -> {
             json.writeStringField("tx_id", id);
             json.writeStringField("state", "open");
@@ -229,24 +234,35 @@ final class TransactionCalls {
 
     /** How a transaction has ended. The place in the ledger is null if it wrote nothing. */
     private record End(
-            boolean committed, String reason, @Nullable BlockInfo block, long sequence) {
+            boolean committed, String reason, @Nullable BlockInfo block, long sequence, String ledger) {
         static End without(String fate) {
-            return new End(fate.isEmpty(), fate, null, -1);
+            return new End(fate.isEmpty(), fate, null, -1, "");
         }
     }
 
     /** How a transaction that is not open has ended. If that is not certain, it is aborted now. */
     private End end(String id) throws IOException {
         BlockDb db = node.database();
-        TransactionOutcome outcome = db.transactions().outcome(id);
+        NodeShards shards = node.shards();
+        TransactionOutcome outcome = shards == null ? db.transactions().outcome(id) : null;
         String fate = transactions.ended(id);
         if (outcome == null && fate != null && !fate.equals(IN_DOUBT)) {
             return End.without(fate);
         }
-        if (outcome == null && fate == null && node.clusterRole() == null) {
+        if (outcome == null && fate == null && shards == null && node.clusterRole() == null) {
             return End.without("this server does not know it: the server was restarted, or the id is wrong");
         }
-        return settle(db, id, outcome, fate == null ? "the server that had it was restarted or does not answer" : fate);
+        String reason = fate == null ? "the server that had it was restarted or does not answer" : fate;
+        if (shards == null) {
+            return settle(db, id, outcome, reason);
+        }
+        Ending ending = shards.all().settle(id, reason);
+        return new End(
+                ending.outcome().committed(),
+                ending.outcome().reason(),
+                ending.block(),
+                ending.outcome().sequence(),
+                shards.all().layout().ledger(ending.shard()).toString());
     }
 
     /** Answers a call for a transaction of another server, which does not answer. */
@@ -269,7 +285,12 @@ final class TransactionCalls {
     private static End settle(BlockDb db, String id, @Nullable TransactionOutcome known, String reason)
             throws IOException {
         TransactionOutcome outcome = known == null ? db.transactions().abort(id, reason) : known;
-        return new End(outcome.committed(), outcome.reason(), db.blockOf(outcome.sequence()), outcome.sequence());
+        return new End(
+                outcome.committed(),
+                outcome.reason(),
+                db.blockOf(outcome.sequence()),
+                outcome.sequence(),
+                Ledgers.id(db));
     }
 
     /** The answer to a request for a transaction that has ended. */
@@ -302,6 +323,7 @@ final class TransactionCalls {
             }
             BlockInfo block = end.block();
             if (block != null) {
+                json.writeStringField("ledger_id", end.ledger());
                 json.writeNumberField("sequence_number", end.sequence());
                 ReadResource.place(json, block);
             }
@@ -323,9 +345,9 @@ final class TransactionCalls {
     }
 
     private CompletableFuture<Answer> commit(OpenTransaction held) {
-        CompletableFuture<@Nullable Commit> committed;
+        CompletableFuture<ServedTransaction.@Nullable Committed> committed;
         try {
-            committed = node.commit(held.transaction(), threads);
+            committed = held.transaction().commit(threads);
         } catch (IOException | RuntimeException e) {
             // Nothing was tried, so the client can repeat the request.
             transactions.leave(held);
@@ -351,11 +373,13 @@ final class TransactionCalls {
         return recorded ? null : "its commit failed: " + failure.getMessage();
     }
 
-    private static byte[] shown(String id, @Nullable Commit commit) {
+    private static byte[] shown(String id, ServedTransaction.@Nullable Committed committed) {
         return Json.success(json -> {
             json.writeStringField("tx_id", id);
             json.writeStringField("state", "committed");
-            if (commit != null) {
+            if (committed != null) {
+                Commit commit = committed.commit();
+                json.writeStringField("ledger_id", committed.ledger());
                 json.writeNumberField("sequence_number", commit.sequence() + commit.entries() - 1);
                 WriteResource.place(json, commit);
             }

@@ -6,7 +6,6 @@ import io.blockdb.db.BlockInfo;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
-import io.blockdb.db.TransactionScan;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.WriteRequest.Defaults;
 import io.blockdb.server.http.WriteRequest.Write;
@@ -59,16 +58,17 @@ final class TransactionEntries {
 
     byte[] get(OpenTransaction held, Wanted wanted) throws IOException {
         byte[] key = wanted.key();
-        Revision revision = held.transaction().find(wanted.table(), key);
+        ServedTransaction.Entry entry = held.transaction().find(wanted.table(), key);
         transactions.count(held, key.length);
-        if (revision == null) {
+        if (entry == null) {
             throw ReadResource.notFound(key);
         }
+        Revision revision = entry.revision();
         byte[] value = revision.value();
         if (value == null) {
             throw new ErasedException(revision.erasureSequence());
         }
-        BlockInfo block = revision.sequence() < 0 ? null : held.database().blockOf(revision.sequence());
+        BlockInfo block = entry.block();
         ByteText shown = wanted.encoding().able(key, value);
         return Json.success(json -> {
             json.writeFieldName("key");
@@ -79,7 +79,7 @@ final class TransactionEntries {
             shown.write(json, value);
             json.writeStringField("encoding", shown.label());
             json.writeStringField("table", wanted.table().toString());
-            json.writeStringField("ledger_id", Ledgers.id(held.database()));
+            json.writeStringField("ledger_id", entry.ledger());
             if (block != null) {
                 json.writeNumberField("sequence_number", revision.sequence());
                 ReadResource.place(json, block);
@@ -111,24 +111,30 @@ final class TransactionEntries {
         };
     }
 
+    /** How far a page is written. */
+    private static final class Page {
+        long entries;
+        long bytes;
+        byte @Nullable [] next;
+    }
+
     private byte[] page(OpenTransaction held, TableName table, KeyRange range, ByteText encoding, long limit) {
         String ledger = Ledgers.id(held.database());
         return Json.success(json -> {
             json.writeStringField("table", table.toString());
             json.writeStringField("ledger_id", ledger);
             json.writeArrayFieldStart("entries");
-            byte[] next = null;
-            try (TransactionScan scan = held.transaction().scan(table, range)) {
-                long bytes = 0;
-                for (long entries = 0; scan.next(); entries++) {
-                    if (entries == limit || bytes >= limits.pageSize()) {
-                        next = scan.key();
-                        break;
-                    }
-                    bytes += entry(json, held, scan, encoding);
+            Page page = new Page();
+            held.transaction().scan(table, range, entry -> {
+                if (page.entries++ == limit || page.bytes >= limits.pageSize()) {
+                    page.next = entry.key();
+                    return false;
                 }
-            }
+                page.bytes += entry(json, held, entry, encoding);
+                return true;
+            });
             json.writeEndArray();
+            byte[] next = page.next;
             json.writeStringField("cursor", next == null ? null : new PageCursor(ledger, 0, 0, next).text());
         });
     }
@@ -148,9 +154,9 @@ final class TransactionEntries {
         return text == null ? null : encoding.decode(name, text);
     }
 
-    private long entry(JsonGenerator json, OpenTransaction held, TransactionScan scan, ByteText encoding)
+    private long entry(JsonGenerator json, OpenTransaction held, Revision revision, ByteText encoding)
             throws IOException {
-        Revision revision = scan.revision();
+
         byte[] key = revision.key();
         byte[] value = revision.value();
         transactions.count(held, key.length);

@@ -28,6 +28,10 @@ import java.util.concurrent.TimeUnit;
 public final class TransactionResource implements AutoCloseable {
     private static final String PATH = "/api/v1/tx";
     private static final int THREADS_MIN = 4;
+
+    /** With shards, a read waits for other members. */
+    private static final int THREADS_FOR_SHARDS = 128;
+
     private static final int IDLE_SECONDS = 10;
 
     private final Node node;
@@ -43,7 +47,9 @@ public final class TransactionResource implements AutoCloseable {
         this.gate = gate;
         this.enabled = config.cluster().enableTransactions();
         this.limits = config.limits();
-        int most = Math.max(THREADS_MIN, 2 * Runtime.getRuntime().availableProcessors());
+        int most = Math.max(
+                node.shards() == null ? THREADS_MIN : THREADS_FOR_SHARDS,
+                2 * Runtime.getRuntime().availableProcessors());
         this.threads = new ThreadPoolExecutor(
                 most, most, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), TransactionResource::daemon);
         threads.allowCoreThreadTimeOut(true);

@@ -9,11 +9,12 @@ import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.WriteRequest.Defaults;
 import io.blockdb.server.http.WriteRequest.Write;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.node.UnavailableException;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.security.Caller;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -41,7 +43,6 @@ final class WriteResource {
     static final String KEYS = "/api/v1/keys/<key>";
 
     private static final int REQUEST_ID_LENGTH_MAX = 128;
-    private static final TableName REQUESTS = TableName.of("_requests");
 
     private final Node node;
     private final Executor answers;
@@ -71,17 +72,27 @@ final class WriteResource {
 
     /** Builds the response to a successful write. */
     interface Answer {
-        byte[] of(Commit commit);
+        byte[] of(Stored stored);
     }
 
-    private void put(Context ctx) throws UnavailableException {
+    /**
+     * A batch that was written.
+     *
+     * @param commit its place in the ledger of its first write
+     * @param ledgers the id of the ledger of each write
+     * @param transaction the id of its decision if it has several ledgers, or null
+     */
+    record Stored(
+            Commit commit, List<String> ledgers, @Nullable String transaction) {}
+
+    private void put(Context ctx) throws IOException {
         WriteRequest request = WriteRequest.put(Body.of(ctx), defaults(ctx), limits);
         Write body = request.operations().get(0);
         Write write = body.with(Preconditions.of(ctx, body.table(), body.key()));
-        commit(ctx, List.of(write), 201, commit -> single(write, commit, "Data stored successfully"));
+        commit(ctx, List.of(write), 201, stored -> single(write, stored, "Data stored successfully"));
     }
 
-    private void delete(Context ctx) throws UnavailableException {
+    private void delete(Context ctx) throws IOException {
         ByteText encoding = Asked.encoding(ctx);
         TableName table = Asked.table(ctx);
         if (table.isSystem()) {
@@ -89,13 +100,13 @@ final class WriteResource {
         }
         byte[] key = Asked.key(ctx, encoding);
         Write write = new Write(table, key, null, encoding, 0, 0, Preconditions.of(ctx, table, key));
-        commit(ctx, List.of(write), 200, commit -> single(write, commit, "Data deleted successfully"));
+        commit(ctx, List.of(write), 200, stored -> single(write, stored, "Data deleted successfully"));
     }
 
-    private void batch(Context ctx) throws UnavailableException {
+    private void batch(Context ctx) throws IOException {
         List<Write> writes =
                 WriteRequest.batch(Body.of(ctx), defaults(ctx), limits).operations();
-        commit(ctx, writes, 201, commit -> many(writes.size(), commit));
+        commit(ctx, writes, 201, WriteResource::many);
     }
 
     private static Defaults defaults(Context ctx) {
@@ -107,7 +118,7 @@ final class WriteResource {
      *
      * @param created status of the answer if something was written
      */
-    void commit(Context ctx, List<Write> writes, int created, Answer answer) throws UnavailableException {
+    void commit(Context ctx, List<Write> writes, int created, Answer answer) throws IOException {
         Ledgers.check(ctx, node);
         Caller caller = Asked.caller(ctx);
         WriteBatch batch = new WriteBatch().author(caller.id());
@@ -128,31 +139,47 @@ final class WriteResource {
         BlockDb database = node.database();
         BooleanSupplier retrySafe = () -> repeatable || writeOnce(database, writes);
         ctx.attribute(Problems.RETRY_SAFE, retrySafe);
-        ctx.future(() -> begin(ctx, batch).handle((commit, failure) -> {
+        ctx.future(() -> begin(ctx, batch, writes).handle((stored, failure) -> {
             if (failure != null) {
                 Throwable known = failure(ctx, failure, writes, retrySafe);
                 Problems.answer(ctx, reads ? known : hiding(known, writes));
-            } else if (commit.existing() && !reads && !isOwnRequest(caller, requestId)) {
+            } else if (stored.commit.existing() && !reads && !isOwnRequest(caller, requestId, writes.get(0))) {
                 Problems.answer(ctx, exists(writes));
             } else {
-                ctx.status(commit.existing() ? 200 : created);
+                ctx.status(stored.commit.existing() ? 200 : created);
                 ctx.contentType("application/json");
-                ctx.result(answer.of(commit));
+                ctx.result(answer.of(stored));
             }
             return null;
         }));
     }
 
-    private CompletableFuture<Commit> begin(Context ctx, WriteBatch batch) {
+    private CompletableFuture<Stored> write(WriteBatch batch, List<Write> writes) throws IOException {
+        NodeShards shards = node.shards();
+        if (shards == null) {
+            return node.write(batch, answers)
+                    .thenApply(commit -> new Stored(commit, Collections.nCopies(writes.size(), node.ledgerId()), null));
+        }
+        ShardLayout layout = shards.all().layout();
+        List<String> ledgers = writes.stream()
+                .map(write -> layout.ledger(layout.shardOf(write.table(), write.key()))
+                        .toString())
+                .toList();
+        return shards.writable()
+                .write(batch, answers)
+                .thenApply(written -> new Stored(written.commit(), ledgers, written.transaction()));
+    }
+
+    private CompletableFuture<Stored> begin(Context ctx, WriteBatch batch, List<Write> writes) {
         try {
-            CompletableFuture<Commit> begun = node.write(batch, answers);
+            CompletableFuture<Stored> begun = write(batch, writes);
             return Body.cameLate(ctx) ? begun.orTimeout(requestTimeoutMillis, TimeUnit.MILLISECONDS) : begun;
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    private void add(WriteBatch batch, Write write) throws UnavailableException {
+    private void add(WriteBatch batch, Write write) throws IOException {
         if (write.condition() instanceof Condition.Unchanged unchanged) {
             batch.expect(write.table(), write.key(), unchanged.sequence());
         } else if (write.condition() != null) {
@@ -244,14 +271,17 @@ final class WriteResource {
     }
 
     /** Whether the entry was written by an earlier request of this caller with the same id. */
-    private boolean isOwnRequest(Caller caller, byte @Nullable [] requestId) {
+    private boolean isOwnRequest(Caller caller, byte @Nullable [] requestId, Write first) {
         if (requestId == null) {
             return false;
         }
-        byte[] key =
-                (caller.id() + "\0" + new String(requestId, StandardCharsets.UTF_8)).getBytes(StandardCharsets.UTF_8);
+        NodeShards shards = node.shards();
         try {
-            return node.database().find(REQUESTS, key) != null;
+            return shards == null
+                    ? node.database().shard().request(caller.id(), requestId) >= 0
+                    : shards.all()
+                            .knowsRequest(
+                                    shards.all().layout().shardOf(first.table(), first.key()), caller.id(), requestId);
         } catch (IOException | RuntimeException e) {
             // Without that knowledge, the caller is treated like any other.
             return false;
@@ -273,7 +303,8 @@ final class WriteResource {
         }
     }
 
-    private byte[] single(Write write, Commit commit, String message) {
+    private static byte[] single(Write write, Stored stored, String message) {
+        Commit commit = stored.commit;
         ByteText encoding = write.encoding().able(write.key(), null);
         return Json.success(json -> {
             json.writeStringField("message", message);
@@ -281,23 +312,34 @@ final class WriteResource {
             encoding.write(json, write.key());
             json.writeStringField("encoding", encoding.label());
             json.writeStringField("table", write.table().toString());
-            json.writeStringField("ledger_id", ledgerId());
+            json.writeStringField("ledger_id", stored.ledgers.get(0));
             json.writeNumberField("sequence_number", commit.sequence());
             place(json, commit);
         });
     }
 
-    private byte[] many(int operations, Commit commit) {
+    /** Writes to other ledgers than the first have no sequence yet. */
+    private static byte[] many(Stored stored) {
+        int operations = stored.ledgers.size();
+        Commit commit = stored.commit;
         return Json.success(json -> {
             json.writeNumberField("total_processed", operations);
-            json.writeStringField("ledger_id", ledgerId());
+            json.writeStringField("ledger_id", stored.ledgers.get(0));
+            if (stored.transaction != null) {
+                json.writeStringField("tx_id", stored.transaction);
+            }
             place(json, commit);
             json.writeArrayFieldStart("results");
+            long sequence = commit.sequence();
             for (int i = 0; i < operations; i++) {
                 json.writeStartObject();
                 json.writeNumberField("operation", i);
                 json.writeBooleanField("success", true);
-                json.writeNumberField("sequence_number", commit.sequence() + i);
+                if (stored.ledgers.get(i).equals(stored.ledgers.get(0))) {
+                    json.writeNumberField("sequence_number", sequence++);
+                } else {
+                    json.writeStringField("ledger_id", stored.ledgers.get(i));
+                }
                 json.writeEndObject();
             }
             json.writeEndArray();
@@ -312,9 +354,5 @@ final class WriteResource {
         if (commit.existing()) {
             json.writeBooleanField("existing", true);
         }
-    }
-
-    private String ledgerId() {
-        return node.ledgerId();
     }
 }

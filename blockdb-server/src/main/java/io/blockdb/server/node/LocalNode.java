@@ -30,6 +30,10 @@ abstract class LocalNode implements Node {
         this.disk = disk;
     }
 
+    final DiskWatch disk() {
+        return disk;
+    }
+
     /** A write that the caller waits for. */
     private interface Write<T> {
         T on(BlockDb db) throws IOException;

@@ -1,21 +1,17 @@
 package io.blockdb.server.node;
 
-import io.blockdb.base.LedgerId;
-import io.blockdb.db.BlockDb;
+import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
-import io.blockdb.db.ReadOnlyException;
-import io.blockdb.ledger.DiskFullException;
-import io.blockdb.proof.Checkpoint;
+import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberRefusedException;
-import io.blockdb.raft.MemberStatus;
+import io.blockdb.raft.NotServedException;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.BindException;
-import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -24,15 +20,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a cluster. Reads are answered from this member's copy of the ledger; writes go to the whole cluster.
+ * A member of a cluster. Its ledger is the only one of the cluster, or shard 0.
  *
  * <p>Threading: any thread. A thread of its own opens the database and waits until the member is in the cluster.
  */
-public final class MemberNode extends LocalNode {
-    private static final String CANDIDATE = "Candidate";
+public final class MemberNode extends ReplicaNode {
+
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private final ServerConfig config;
+    private final @Nullable NodeShards shards;
     private final Options options;
     private final Thread starting = new Thread(this::enter, "blockdb-member-start");
     private final CompletableFuture<RaftMember> entered = new CompletableFuture<>();
@@ -44,11 +40,14 @@ public final class MemberNode extends LocalNode {
             question -> CompletableFuture.failedFuture(new UnavailableException("this server is starting"));
 
     private MemberNode(ServerConfig config, Options options) {
-        super(new DiskWatch(
-                options.environment().fileSystem(),
-                config.database().dataDir(),
-                config.database().diskWatermark()));
-        this.config = config;
+        super(
+                config,
+                new DiskWatch(
+                        options.environment().fileSystem(),
+                        config.database().dataDir(),
+                        config.database().diskWatermark()),
+                options.environment().clock()::micros);
+        this.shards = config.cluster().shards() > 1 ? new NodeShards(this) : null;
         this.options = options.withOpeningCancelled(() -> stopped);
     }
 
@@ -73,6 +72,9 @@ public final class MemberNode extends LocalNode {
                 waitingFor = reason;
                 LockSupport.parkNanos(LOOK_NANOS);
             }
+            if (shards != null) {
+                shards.awaitAll(reason -> waitingFor = reason);
+            }
             entered.complete(started);
         } catch (IOException | RuntimeException | Error e) {
             waitingFor = "this server cannot become a member of the cluster: " + e.getMessage();
@@ -95,9 +97,9 @@ public final class MemberNode extends LocalNode {
         }
     }
 
-    private static RaftMember startMember(MemberConfig settings) throws IOException {
+    private RaftMember startMember(MemberConfig settings) throws IOException {
         try {
-            return RaftMember.start(settings);
+            return shards == null ? RaftMember.start(settings) : shards.start(settings);
         } catch (IOException e) {
             for (Throwable cause = e; cause != null; cause = cause.getCause()) {
                 if (cause instanceof BindException) {
@@ -126,8 +128,64 @@ public final class MemberNode extends LocalNode {
         return entered.copy();
     }
 
-    /** This member, once it is in the cluster. */
-    private RaftMember member() throws UnavailableException {
+    @Override
+    public long openings() {
+        return entered.isDone() ? 1 : 0;
+    }
+
+    @Override
+    public @Nullable NodeShards shards() {
+        return shards;
+    }
+
+    @Override
+    public NodeStatus status() {
+        NodeStatus status = super.status();
+        return shards != null && status.healthy() ? new NodeStatus(status.state(), shards.problem()) : status;
+    }
+
+    @Override
+    public Commit createTable(TableName table, TablePolicy policy, boolean erasable, String author) throws IOException {
+        return shards == null
+                ? super.createTable(table, policy, erasable, author)
+                : shards.writable().define(new Operation.CreateTable(table, policy, erasable), author);
+    }
+
+    @Override
+    public Commit alterTable(TableName table, boolean erasable, String author) throws IOException {
+        return shards == null
+                ? super.alterTable(table, erasable, author)
+                : shards.writable().define(new Operation.AlterTable(table, erasable), author);
+    }
+
+    @Override
+    public Commit createIndex(TableName table, String name, String fields, boolean unique, String author)
+            throws IOException {
+        return shards == null
+                ? super.createIndex(table, name, fields, unique, author)
+                : shards.writable().define(new Operation.CreateIndex(table, name, fields, unique), author);
+    }
+
+    @Override
+    public Commit deleteIndex(TableName table, String name, String author) throws IOException {
+        return shards == null
+                ? super.deleteIndex(table, name, author)
+                : shards.all().define(new Operation.DeleteIndex(table, name), author);
+    }
+
+    @Override
+    @Nullable
+    RaftMember started() {
+        return member;
+    }
+
+    @Override
+    boolean isStopped() {
+        return stopped;
+    }
+
+    @Override
+    RaftMember member() throws UnavailableException {
         RaftMember held = member;
         if (stopped) {
             throw new UnavailableException("the server is stopping");
@@ -141,182 +199,6 @@ public final class MemberNode extends LocalNode {
             throw new UnavailableException(reason);
         }
         return held;
-    }
-
-    @Override
-    public @Nullable ClusterRole clusterRole() {
-        try {
-            RaftMember held = member();
-            return new ClusterRole(held.isLeader(), !held.leaderId().isEmpty(), held.lagMillis());
-        } catch (UnavailableException e) {
-            return null;
-        }
-    }
-
-    @Override
-    public Checkpoint cosignedCheckpoint() throws IOException {
-        return member().cosignedCheckpoint();
-    }
-
-    @Override
-    public List<ErasedOn> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
-        return member().awaitErased(erasure, patience).stream()
-                .map(each -> new ErasedOn(each.nodeId(), each.reachable(), each.overwritten(), each.purged()))
-                .toList();
-    }
-
-    @Override
-    public BlockDb database() throws UnavailableException {
-        return member().database();
-    }
-
-    @Override
-    Throwable failed(Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
-        RaftMember held = member;
-        boolean leaderless = held != null && !stopped && held.leaderId().isEmpty();
-        return leaderless && cause instanceof ReadOnlyException ? new NoLeaderException(cause) : cause;
-    }
-
-    @Override
-    UnavailableException closed(BlockDb taken, IllegalStateException failure) {
-        if (!stopped) {
-            throw failure;
-        }
-        return new UnavailableException("the server is stopping");
-    }
-
-    @Override
-    public String ledgerId() {
-        try {
-            LedgerId id = database().engine().ledgerId();
-            return id == null ? "" : id.toString();
-        } catch (UnavailableException e) {
-            return "";
-        }
-    }
-
-    @Override
-    public long openings() {
-        return entered.isDone() ? 1 : 0;
-    }
-
-    @Override
-    public NodeStatus status() {
-        if (stopped) {
-            return new NodeStatus(NodeStatus.State.STOPPED, "the server is stopping");
-        }
-        RaftMember held;
-        try {
-            held = member();
-        } catch (UnavailableException e) {
-            return new NodeStatus(NodeStatus.State.STARTING, String.valueOf(e.getMessage()));
-        }
-        Throwable failure = held.failure();
-        if (failure == null) {
-            failure = held.database().engine().writeFailure();
-        }
-        if (failure != null) {
-            return new NodeStatus(
-                    NodeStatus.State.READ_ONLY,
-                    "this member no longer follows the cluster, and has to be restarted: " + failure.getMessage());
-        }
-        Throwable delay = held.delay();
-        if (delay != null) {
-            return new NodeStatus(
-                    delay instanceof DiskFullException ? NodeStatus.State.DISK_FULL : NodeStatus.State.READ_ONLY,
-                    "this member cannot apply writes now and keeps trying: " + delay.getMessage());
-        }
-        if (held.leaderId().isEmpty()) {
-            return new NodeStatus(
-                    NodeStatus.State.READ_ONLY,
-                    "the cluster has no leader now: a majority of its members must reach each other");
-        }
-        NodeStatus status = writable(held.database());
-        return status.healthy() ? new NodeStatus(status.state(), held.clockWarning()) : status;
-    }
-
-    @Override
-    public ClusterStatus cluster() {
-        RaftMember held = member;
-        if (held == null || stopped) {
-            return new ClusterStatus(options.ledgerName(), nodeId(), CANDIDATE, 0, "", List.of(), 0, "");
-        }
-        List<MemberStatus> members = held.members();
-        MemberStatus self = members.get(0);
-        long now = options.environment().clock().micros();
-        long longest = members.stream().mapToLong(MemberStatus::blocks).max().orElse(0);
-        return new ClusterStatus(
-                options.ledgerName(),
-                nodeId(),
-                state(self),
-                self.term(),
-                self.leaderId(),
-                members.stream().map(each -> member(held, each, longest, now)).toList(),
-                Math.max(0, self.blocks() - 1),
-                self.headHash());
-    }
-
-    private static ClusterStatus.Member member(RaftMember own, MemberStatus status, long longest, long now) {
-        long lag = longest - status.blocks();
-        return new ClusterStatus.Member(
-                status.nodeId(),
-                status.httpAddress().isEmpty() ? status.raftAddress() : status.httpAddress(),
-                state(status),
-                status.lastContactMillis() < 0 ? 0 : now - TimeUnit.MILLISECONDS.toMicros(status.lastContactMillis()),
-                Math.max(0, status.blocks() - 1),
-                status.headHash(),
-                lag,
-                lag == 0 ? 0 : own.ageMillis(status.blocks()),
-                status.clockOffsetMillis(),
-                status.holdsErased());
-    }
-
-    private static String state(MemberStatus status) {
-        if (!status.reachable()) {
-            return "Unreachable";
-        }
-        return switch (status.role()) {
-            case "LEADER" -> "Leader";
-            case "FOLLOWER" -> "Follower";
-            default -> CANDIDATE;
-        };
-    }
-
-    @Override
-    public String nodeId() {
-        return config.cluster().nodeId();
-    }
-
-    @Override
-    public CompletableFuture<Void> awaitCurrent(Consistency consistency, long maxLagMillis)
-            throws UnavailableException {
-        RaftMember held = member();
-        boolean current = switch (consistency) {
-            case LINEARIZABLE -> false;
-            case LEADER -> held.isLeader();
-            case BOUNDED -> held.lagMillis() <= maxLagMillis;
-            case EVENTUAL -> true;
-        };
-        return current
-                ? CompletableFuture.completedFuture(null)
-                : held.awaitCurrent().exceptionallyCompose(failure -> CompletableFuture.failedFuture(failed(failure)));
-    }
-
-    @Override
-    public String leaderId() {
-        RaftMember held = member;
-        return held == null ? "" : held.leaderId();
-    }
-
-    @Override
-    public CompletableFuture<byte[]> ask(String otherNode, byte[] question) {
-        try {
-            return member().ask(otherNode, question);
-        } catch (UnavailableException e) {
-            return CompletableFuture.failedFuture(e);
-        }
     }
 
     @Override
@@ -336,7 +218,11 @@ public final class MemberNode extends LocalNode {
 
     @Override
     public void removeMember(String nodeId) throws IOException {
-        change(held -> held.remove(nodeId));
+        NodeShards all = shards;
+        change(
+                all == null
+                        ? held -> held.remove(nodeId)
+                        : held -> all.all().replicas().remove(nodeId));
     }
 
     private void change(Change change) throws IOException {
@@ -345,6 +231,8 @@ public final class MemberNode extends LocalNode {
             change.on(held);
         } catch (MemberRefusedException e) {
             throw new ChangeRefusedException(String.valueOf(e.getMessage()));
+        } catch (NotServedException e) {
+            throw new UnavailableException(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw new UnavailableException("the members were not changed: " + e.getMessage());
         }
@@ -365,7 +253,9 @@ public final class MemberNode extends LocalNode {
             Thread.currentThread().interrupt();
         }
         RaftMember held = member;
-        if (held != null) {
+        if (held != null && shards != null) {
+            shards.close();
+        } else if (held != null) {
             held.close();
         }
     }

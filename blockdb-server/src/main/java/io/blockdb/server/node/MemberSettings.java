@@ -81,6 +81,10 @@ final class MemberSettings {
         if (!InetAddress.getByName(listening).isAnyLocalAddress()) {
             return inUrl(listening);
         }
+        if (peers.isEmpty()) {
+            throw new IOException(
+                    "a member that listens on all addresses must know its own: set --host, or name it in --peers");
+        }
         for (Peer peer : peers) {
             InetSocketAddress address = new InetSocketAddress(peer.host(), peer.raftPort());
             if (!address.isUnresolved()) {

@@ -143,6 +143,11 @@ public interface Node extends AutoCloseable {
     /** Sets what answers the questions of other nodes. */
     default void answerWith(Function<byte[], CompletableFuture<byte[]>> answers) {}
 
+    /** The shards of this node's cluster, or null if it has one ledger. With shards, {@link #database} is shard 0. */
+    default @Nullable NodeShards shards() {
+        return null;
+    }
+
     /** The role of this node in its cluster; null if it is not a member of one now. */
     default @Nullable ClusterRole clusterRole() {
         return null;

@@ -1,0 +1,197 @@
+package io.blockdb.server.node;
+
+import io.blockdb.raft.Census;
+import io.blockdb.raft.MemberConfig;
+import io.blockdb.raft.RaftMember;
+import io.blockdb.raft.ReplicaStatus;
+import io.blockdb.raft.Replicas;
+import io.blockdb.raft.ShardService;
+import io.blockdb.raft.ShardSettings;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.shards.Shards;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The shards of a member's cluster. It exists before the member has started.
+ *
+ * <p>Threading: any thread.
+ */
+public final class NodeShards {
+    /** How long a member that starts waits for all shards. Afterwards it serves those that work. */
+    private static final long START_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private final MemberNode member;
+    private final CompletableFuture<Shards> created = new CompletableFuture<>();
+
+    /**
+     * The way to call an interface on any shard.
+     *
+     * @param <T> the interface
+     */
+    @FunctionalInterface
+    public interface Offered<T> {
+        /** @throws UnavailableException if this member does not serve now */
+        ShardService<T> service() throws UnavailableException;
+    }
+
+    NodeShards(MemberNode member) {
+        this.member = member;
+    }
+
+    RaftMember start(MemberConfig settings) throws IOException {
+        ServerConfig.Cluster cluster = member.config.cluster();
+        Replicas replicas = new Replicas(
+                settings, new ShardSettings(count(), cluster.replicationFactor(), cluster.moveBytesPerSecond()));
+        RaftMember first = replicas.start();
+        created.complete(new Shards(replicas, settings));
+        return first;
+    }
+
+    /** Waits until all shards work and this member's replicas have caught up, so that the next member can be restarted. */
+    void awaitAll(Consumer<String> waitingFor) {
+        long begin = System.nanoTime();
+        while (!member.isStopped() && System.nanoTime() - begin < START_NANOS) {
+            String problem = problem(created.join().replicas().census());
+            if (problem.isEmpty()) {
+                return;
+            }
+            waitingFor.accept(problem);
+            LockSupport.parkNanos(LOOK_NANOS);
+        }
+    }
+
+    /** What is wrong with a shard or with a replica of this member; empty if nothing is. */
+    String problem() {
+        return problem(created.join().replicas().lastCensus());
+    }
+
+    private String problem(Census census) {
+        for (int shard = 1; shard < count(); shard++) {
+            if (census.leader(shard) == null || census.of(shard).stream().noneMatch(ReplicaStatus::serves)) {
+                return "shard " + shard + " has no leader with a majority now";
+            }
+            boolean votes = census.voters(shard).stream()
+                    .anyMatch(voter -> voter.nodeId().equals(member.nodeId()));
+            for (ReplicaStatus replica : census.of(shard)) {
+                if (votes && replica.nodeId().equals(member.nodeId()) && !replica.serves()) {
+                    return "shard " + shard + " on this member: " + replica.problem();
+                }
+            }
+        }
+        return "";
+    }
+
+    void close() throws IOException {
+        created.join().replicas().close();
+    }
+
+    /** The number of shards. */
+    public int count() {
+        return member.config.cluster().shards();
+    }
+
+    /**
+     * All shards as one database.
+     *
+     * @throws UnavailableException if this member does not serve now
+     */
+    public Shards all() throws UnavailableException {
+        member.member();
+        return created.join();
+    }
+
+    /** As {@link #all}, for a write: fails if the disk of this member is nearly full. */
+    public Shards writable() throws IOException {
+        member.disk().check();
+        return all();
+    }
+
+    /**
+     * This member's replica of one shard, as a node with one ledger. It is unavailable while the member holds none. Do not write
+     * keys of clients to it.
+     */
+    public Node node(int shard) {
+        return new OneShard(shard);
+    }
+
+    /**
+     * As {@link Replicas#offer}.
+     *
+     * @param implementation makes the implementation for one call, from the number of a shard that this member holds
+     */
+    public <T> Offered<T> offer(Class<T> type, Duration patience, IntFunction<T> implementation) {
+        CompletableFuture<ShardService<T>> offered = created.thenApply(
+                shards -> shards.replicas().offer(type, patience, (shard, replica) -> implementation.apply(shard)));
+        return () -> {
+            member.member();
+            return offered.join();
+        };
+    }
+
+    private final class OneShard extends ReplicaNode {
+        private final int shard;
+
+        OneShard(int shard) {
+            super(member.config, member.disk(), member.micros);
+            this.shard = shard;
+        }
+
+        @Override
+        @Nullable
+        RaftMember started() {
+            return created.isDone() ? created.join().replicas().held(shard) : null;
+        }
+
+        @Override
+        RaftMember member() throws UnavailableException {
+            RaftMember held = started();
+            if (held == null || !held.waitingFor().isEmpty()) {
+                throw new UnavailableException("this member does not serve shard " + shard + " now");
+            }
+            return held;
+        }
+
+        @Override
+        boolean isStopped() {
+            return member.isStopped();
+        }
+
+        @Override
+        public void awaitOpen() throws IOException {
+            member.awaitOpen();
+        }
+
+        @Override
+        public CompletableFuture<?> opened() {
+            return member.opened();
+        }
+
+        @Override
+        public long openings() {
+            return member.openings();
+        }
+
+        @Override
+        public void addMember(String nodeId, String raftAddress) throws IOException {
+            member.addMember(nodeId, raftAddress);
+        }
+
+        @Override
+        public void removeMember(String nodeId) throws IOException {
+            member.removeMember(nodeId);
+        }
+
+        /** The member owns the replica. */
+        @Override
+        public void close() {}
+    }
+}

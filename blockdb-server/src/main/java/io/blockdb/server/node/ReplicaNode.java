@@ -1,0 +1,216 @@
+package io.blockdb.server.node;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Commit;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.ledger.DiskFullException;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.raft.MemberStatus;
+import io.blockdb.raft.RaftMember;
+import io.blockdb.server.config.ServerConfig;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One ledger of a member of a cluster. Reads are answered from this member's copy; writes go to all members that hold it.
+ *
+ * <p>Threading: any thread.
+ */
+abstract class ReplicaNode extends LocalNode {
+    private static final String CANDIDATE = "Candidate";
+
+    final ServerConfig config;
+    final LongSupplier micros;
+
+    ReplicaNode(ServerConfig config, DiskWatch disk, LongSupplier micros) {
+        super(disk);
+        this.config = config;
+        this.micros = micros;
+    }
+
+    /** The replica in whatever state, or null if there is none now. */
+    abstract @Nullable RaftMember started();
+
+    /** The replica, once it serves. */
+    abstract RaftMember member() throws UnavailableException;
+
+    abstract boolean isStopped();
+
+    @Override
+    public @Nullable ClusterRole clusterRole() {
+        try {
+            RaftMember held = member();
+            return new ClusterRole(held.isLeader(), !held.leaderId().isEmpty(), held.lagMillis());
+        } catch (UnavailableException e) {
+            return null;
+        }
+    }
+
+    @Override
+    public Checkpoint cosignedCheckpoint() throws IOException {
+        return member().cosignedCheckpoint();
+    }
+
+    @Override
+    public List<ErasedOn> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+        return member().awaitErased(erasure, patience).stream()
+                .map(each -> new ErasedOn(each.nodeId(), each.reachable(), each.overwritten(), each.purged()))
+                .toList();
+    }
+
+    @Override
+    public BlockDb database() throws UnavailableException {
+        return member().database();
+    }
+
+    @Override
+    Throwable failed(Throwable failure) {
+        Throwable cause =
+                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        RaftMember held = started();
+        boolean leaderless = held != null && !isStopped() && held.leaderId().isEmpty();
+        return leaderless && cause instanceof ReadOnlyException ? new NoLeaderException(cause) : cause;
+    }
+
+    @Override
+    UnavailableException closed(BlockDb taken, IllegalStateException failure) {
+        if (!isStopped()) {
+            throw failure;
+        }
+        return new UnavailableException("the server is stopping");
+    }
+
+    @Override
+    public String ledgerId() {
+        try {
+            LedgerId id = database().engine().ledgerId();
+            return id == null ? "" : id.toString();
+        } catch (UnavailableException e) {
+            return "";
+        }
+    }
+
+    @Override
+    public NodeStatus status() {
+        if (isStopped()) {
+            return new NodeStatus(NodeStatus.State.STOPPED, "the server is stopping");
+        }
+        RaftMember held;
+        try {
+            held = member();
+        } catch (UnavailableException e) {
+            return new NodeStatus(NodeStatus.State.STARTING, String.valueOf(e.getMessage()));
+        }
+        Throwable failure = held.failure();
+        if (failure == null) {
+            failure = held.database().engine().writeFailure();
+        }
+        if (failure != null) {
+            return new NodeStatus(
+                    NodeStatus.State.READ_ONLY,
+                    "this member no longer follows the cluster, and has to be restarted: " + failure.getMessage());
+        }
+        Throwable delay = held.delay();
+        if (delay != null) {
+            return new NodeStatus(
+                    delay instanceof DiskFullException ? NodeStatus.State.DISK_FULL : NodeStatus.State.READ_ONLY,
+                    "this member cannot apply writes now and keeps trying: " + delay.getMessage());
+        }
+        if (held.leaderId().isEmpty()) {
+            return new NodeStatus(
+                    NodeStatus.State.READ_ONLY,
+                    "the cluster has no leader now: a majority of its members must reach each other");
+        }
+        NodeStatus status = writable(held.database());
+        return status.healthy() ? new NodeStatus(status.state(), held.clockWarning()) : status;
+    }
+
+    @Override
+    public ClusterStatus cluster() {
+        RaftMember held = started();
+        if (held == null || isStopped()) {
+            return new ClusterStatus(config.cluster().name(), nodeId(), CANDIDATE, 0, "", List.of(), 0, "");
+        }
+        List<MemberStatus> members = held.members();
+        MemberStatus self = members.get(0);
+        long now = micros.getAsLong();
+        long longest = members.stream().mapToLong(MemberStatus::blocks).max().orElse(0);
+        return new ClusterStatus(
+                config.cluster().name(),
+                nodeId(),
+                state(self),
+                self.term(),
+                self.leaderId(),
+                members.stream().map(each -> member(held, each, longest, now)).toList(),
+                Math.max(0, self.blocks() - 1),
+                self.headHash());
+    }
+
+    private static ClusterStatus.Member member(RaftMember own, MemberStatus status, long longest, long now) {
+        long lag = longest - status.blocks();
+        return new ClusterStatus.Member(
+                status.nodeId(),
+                status.httpAddress().isEmpty() ? status.raftAddress() : status.httpAddress(),
+                state(status),
+                status.lastContactMillis() < 0 ? 0 : now - TimeUnit.MILLISECONDS.toMicros(status.lastContactMillis()),
+                Math.max(0, status.blocks() - 1),
+                status.headHash(),
+                lag,
+                lag == 0 ? 0 : own.ageMillis(status.blocks()),
+                status.clockOffsetMillis(),
+                status.holdsErased());
+    }
+
+    private static String state(MemberStatus status) {
+        if (!status.reachable()) {
+            return "Unreachable";
+        }
+        return switch (status.role()) {
+            case "LEADER" -> "Leader";
+            case "FOLLOWER" -> "Follower";
+            default -> CANDIDATE;
+        };
+    }
+
+    @Override
+    public String nodeId() {
+        return config.cluster().nodeId();
+    }
+
+    @Override
+    public CompletableFuture<Void> awaitCurrent(Consistency consistency, long maxLagMillis)
+            throws UnavailableException {
+        RaftMember held = member();
+        boolean current = switch (consistency) {
+            case LINEARIZABLE -> false;
+            case LEADER -> held.isLeader();
+            case BOUNDED -> held.lagMillis() <= maxLagMillis;
+            case EVENTUAL -> true;
+        };
+        return current
+                ? CompletableFuture.completedFuture(null)
+                : held.awaitCurrent().exceptionallyCompose(failure -> CompletableFuture.failedFuture(failed(failure)));
+    }
+
+    @Override
+    public String leaderId() {
+        RaftMember held = started();
+        return held == null ? "" : held.leaderId();
+    }
+
+    @Override
+    public CompletableFuture<byte[]> ask(String otherNode, byte[] question) {
+        try {
+            return member().ask(otherNode, question);
+        } catch (UnavailableException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+}

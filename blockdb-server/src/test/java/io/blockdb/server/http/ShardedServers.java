@@ -1,0 +1,127 @@
+package io.blockdb.server.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.proof.ShardLayout;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+
+/** Members of a cluster with shards, in this process and on loopback ports. The first one starts as a cluster of one. */
+final class ShardedServers implements AutoCloseable {
+    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(3);
+
+    private final Path root;
+    private final int shards;
+    private final Map<String, String> settings;
+    private final List<RunningServer> members = new ArrayList<>();
+
+    ShardedServers(Path root, int shards, Map<String, String> settings) throws IOException {
+        this.root = root;
+        this.shards = shards;
+        this.settings = settings;
+        start(Map.of());
+    }
+
+    RunningServer member(int number) {
+        return members.get(number);
+    }
+
+    Path directory(int member) {
+        return root.resolve("node" + member);
+    }
+
+    /** Adds members, and waits until each shard but shard 0 is on three of them. From four on, some member lacks a shard. */
+    void growTo(int count) throws Exception {
+        while (members.size() < count) {
+            start(Map.of("cluster.join", "127.0.0.1:" + member(0).port()));
+        }
+        int replicas = Math.min(3, count);
+        await(
+                "the shards are spread",
+                () -> IntStream.range(1, shards)
+                                .allMatch(shard -> IntStream.range(0, count)
+                                                .filter(member -> holds(member, shard))
+                                                .count()
+                                        == replicas)
+                        && IntStream.range(0, count)
+                                .allMatch(member -> IntStream.range(1, shards)
+                                                .filter(shard -> holds(member, shard))
+                                                .count()
+                                        >= (shards - 1) * replicas / count));
+    }
+
+    boolean holds(int member, int shard) {
+        return shard == 0 || Files.exists(directory(member).resolve("shards/" + shard));
+    }
+
+    /** The ledgers. Needs a cluster without authentication. */
+    ShardLayout layout() throws Exception {
+        return ShardLayout.parse(member(0)
+                .get("/api/v1/get/layout?table=_shards&raw=true")
+                .body()
+                .getBytes(UTF_8));
+    }
+
+    /** A key that begins with a prefix and belongs to a shard. */
+    String key(String table, String prefix, int shard) throws Exception {
+        ShardLayout layout = layout();
+        return IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> prefix + i)
+                .filter(key -> layout.shardOf(TableName.of(table), key.getBytes(UTF_8)) == shard)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    static void await(String what, Callable<Boolean> condition) throws Exception {
+        long begin = System.nanoTime();
+        while (!condition.call()) {
+            assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, what);
+            TimeUnit.MILLISECONDS.sleep(50);
+        }
+    }
+
+    private void start(Map<String, String> more) throws IOException {
+        Map<String, String> all =
+                new HashMap<>(Map.of("cluster.election_timeout", "2000", "cluster.heartbeat_interval", "500"));
+        all.putAll(settings);
+        all.putAll(more);
+        all.put("cluster.shards", Integer.toString(shards));
+        all.put("cluster.node_id", "node" + members.size());
+        all.put("server.port", Integer.toString(freePorts()));
+        members.add(new RunningServer(directory(members.size()), all));
+    }
+
+    /** A port for clients whose port for members is free too. Both lie below those that the system gives to connections. */
+    private static int freePorts() throws IOException {
+        for (; ; ) {
+            int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
+            try (ServerSocket clients = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                new ServerSocket(port + 1000, 1, InetAddress.getLoopbackAddress()).close();
+                return clients.getLocalPort();
+            } catch (BindException taken) {
+                Thread.onSpinWait();
+            }
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (RunningServer member : members) {
+            member.close();
+        }
+    }
+}

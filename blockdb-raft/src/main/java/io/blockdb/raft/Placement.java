@@ -19,22 +19,37 @@ import java.util.stream.IntStream;
 /**
  * Which members should hold and lead each shard: a pure function of their names.
  *
- * <p>All members hold shard 0, because it has the principals and its group is the list of the members. Every other shard
- * goes to the members that score highest for it (rendezvous hashing), so few replicas move when a member comes or goes.
- * Then replicas go from the fullest member to the emptiest until they differ by one at most.
+ * <p>All members hold shard 0, because it has the principals and its group is the list of the members. For the others, each
+ * pair of a shard and a member has a score from a hash. The best pairs are chosen first, as long as the member has room. So few
+ * replicas move when a member comes or goes, and the members differ by one replica at most.
  */
 final class Placement {
     private final List<String> members;
     private final List<List<String>> holders = new ArrayList<>();
     private final Map<Integer, String> leaders = new TreeMap<>();
 
+    private record Pair(int shard, String member, long score) {}
+
     /** @param names at least one */
     Placement(Collection<String> names, int shards, int replicas) {
         this.members = names.stream().sorted().toList();
+        List<Pair> pairs = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
-            List<String> ranked = new ArrayList<>(members);
-            ranked.sort(bestFirst(shard));
-            holders.add(new ArrayList<>(shard == 0 ? ranked : ranked.subList(0, Math.min(replicas, ranked.size()))));
+            holders.add(new ArrayList<>());
+            for (String member : members) {
+                pairs.add(new Pair(shard, member, score(shard, member)));
+            }
+        }
+        pairs.sort(Comparator.comparingLong(Pair::score).reversed());
+        int share = replicas * (shards - 1) / members.size();
+        for (int room : List.of(share, share + 1, shards)) {
+            for (Pair pair : pairs) {
+                List<String> chosen = holders.get(pair.shard);
+                if (!chosen.contains(pair.member)
+                        && (pair.shard == 0 || (chosen.size() < replicas && load(pair.member) < room))) {
+                    chosen.add(pair.member);
+                }
+            }
         }
         level();
         for (int most = 1; leaders.size() < shards; most++) {
@@ -54,10 +69,6 @@ final class Placement {
         return Objects.requireNonNull(leaders.get(shard));
     }
 
-    private static Comparator<String> bestFirst(int shard) {
-        return Comparator.comparingLong(member -> -score(shard, member));
-    }
-
     private static long score(int shard, String member) {
         return ByteBuffer.wrap(MerkleTree.leafHash((shard + "/" + member).getBytes(UTF_8))
                                 .toBytes())
@@ -66,9 +77,10 @@ final class Placement {
     }
 
     private long load(String member) {
-        return holders.stream().filter(each -> each.contains(member)).count();
+        return holders.stream().skip(1).filter(each -> each.contains(member)).count();
     }
 
+    /** The last shards may have found no member with room that did not hold them already. */
     private void level() {
         for (; ; ) {
             String fullest = Collections.max(members, Comparator.comparingLong(this::load));

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An interface that every replica of every shard offers. A call goes to this server's replica if it has one, and otherwise
@@ -38,7 +37,7 @@ public final class ShardService<T> {
      * @param <R> its result
      */
     @FunctionalInterface
-    public interface Call<T, R extends @Nullable Object> {
+    public interface Call<T, R> {
         /** Makes the call. */
         R on(T replica) throws IOException;
     }
@@ -86,7 +85,7 @@ public final class ShardService<T> {
      *
      * @throws NotServedException if no replica answers. The call may have run nevertheless
      */
-    public <R extends @Nullable Object> R call(int shard, Call<T, R> call) throws IOException {
+    public <R> R call(int shard, Call<T, R> call) throws IOException {
         return route(shard, true, call);
     }
 
@@ -96,11 +95,11 @@ public final class ShardService<T> {
      * @throws NotServedException if it has reached no replica
      * @throws OutcomeUnknownException if its answer is lost
      */
-    public <R extends @Nullable Object> R callOnce(int shard, Call<T, R> call) throws IOException {
+    public <R> R callOnce(int shard, Call<T, R> call) throws IOException {
         return route(shard, false, call);
     }
 
-    private <R extends @Nullable Object> R route(int shard, boolean repeatable, Call<T, R> call) throws IOException {
+    private <R> R route(int shard, boolean repeatable, Call<T, R> call) throws IOException {
         long begin = System.nanoTime();
         String reason = "no member serves it";
         for (int attempt = 0;

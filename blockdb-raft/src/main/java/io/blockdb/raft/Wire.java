@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * choose a class.
  *
  * <p>Every value begins with 0 for null and 1 otherwise. A record is the number of its components and then each of them. A
- * sealed interface is the simple name of its record and then the record. An enum is its name, and a list its size and then
+ * sealed interface is the simple name of its record and then the record. An enum is its name, an optional its value or null,
+ * and a list its size and then
  * its items. Members of different releases call each other, so a released method and its records never change.
  */
 final class Wire {
@@ -95,6 +97,8 @@ final class Wire {
         } else if (value instanceof List<?> list) {
             out.varint(list.size());
             list.forEach(item -> write(out, ((ParameterizedType) type).getActualTypeArguments()[0], item));
+        } else if (value instanceof Optional<?> optional) {
+            write(out, ((ParameterizedType) type).getActualTypeArguments()[0], optional.orElse(null));
         } else if (value instanceof Enum<?> constant) {
             out.text(constant.name());
         } else if (value instanceof Record) {
@@ -123,6 +127,9 @@ final class Wire {
         Plain<?> plain = PLAIN.get(type);
         if (plain != null) {
             return plain.decoder.read(in);
+        }
+        if (type instanceof ParameterizedType optional && optional.getRawType().equals(Optional.class)) {
+            return Optional.ofNullable(read(in, optional.getActualTypeArguments()[0]));
         }
         if (type instanceof ParameterizedType list) {
             List<@Nullable Object> items = new ArrayList<>();

@@ -19,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -162,8 +163,8 @@ final class Coordinator {
 
     private Ending abort(int home, String id) throws OutcomeUnknownException {
         try {
-            return Objects.requireNonNull(
-                    router.<@Nullable Ending>step(home, shard -> shard.abort(id, "its commit failed")));
+            return router.step(home, shard -> shard.abort(id, "its commit failed"))
+                    .orElseThrow();
         } catch (IOException | RuntimeException e) {
             throw new OutcomeUnknownException(
                     "shard " + home + " does not say whether it has committed transaction " + id + ": "
@@ -220,9 +221,11 @@ final class Coordinator {
         byte[] requestId = share.requestId();
         boolean used = requestId != null && router.step(home, shard -> shard.knowsRequest(share.author(), requestId));
         String id = used || refusal.reason() == Reason.PARTLY_STORED
-                ? router.step(home, shard -> shard.earlier(share))
+                ? router.step(home, shard -> shard.earlier(share)).orElse(null)
                 : null;
-        Ending ending = id == null ? null : router.step(home, shard -> shard.outcome(id));
+        Ending ending = id == null
+                ? null
+                : router.step(home, shard -> shard.outcome(id)).orElse(null);
         if (id != null && ending != null && hasSameSizes(batch, ending.decision()) && (used || isWriteOnce(batch))) {
             complete(id, ending);
             if (!router.each(
@@ -272,8 +275,7 @@ final class Coordinator {
     /** The decision to commit a transaction, or null if there is none so far. The id does not name the home, so all shards are asked. */
     @Nullable
     Ending decision(String id) throws IOException {
-        return committed(
-                router.<@Nullable Ending>each(router.all(), shard -> router.step(shard, each -> each.outcome(id))));
+        return committed(router.each(router.all(), shard -> router.step(shard, each -> each.outcome(id))));
     }
 
     /** Aborts a transaction in every shard that may be its home, unless it was committed. Returns how it has ended. */
@@ -282,17 +284,18 @@ final class Coordinator {
         if (decided != null) {
             return decided;
         }
-        List<@Nullable Ending> endings = router.<@Nullable Ending>each(
-                router.all(), shard -> router.step(shard, each -> each.abort(id, reason)));
+        List<Optional<Ending>> endings =
+                router.each(router.all(), shard -> router.step(shard, each -> each.abort(id, reason)));
         decided = committed(endings);
         return decided != null
                 ? decided
-                : endings.stream().filter(Objects::nonNull).findFirst().orElseThrow();
+                : endings.stream().flatMap(Optional::stream).findFirst().orElseThrow();
     }
 
-    private static @Nullable Ending committed(List<@Nullable Ending> endings) {
+    private static @Nullable Ending committed(List<Optional<Ending>> endings) {
         return endings.stream()
-                .filter(ending -> ending != null && ending.decision() != null)
+                .flatMap(Optional::stream)
+                .filter(ending -> ending.decision() != null)
                 .findAny()
                 .orElse(null);
     }

@@ -11,7 +11,6 @@ import io.blockdb.db.TablePolicy;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and changes tables and indexes in all shards, each by one transaction whose home is shard 0.
@@ -71,8 +70,8 @@ record Definitions(Router router, Coordinator coordinator, Reads reads) {
                                 : ((Operation.CreateTable) operation).table())
                         .toString();
         TableName table = operation instanceof Operation.CreateIndex ? INDEXES : TABLES;
-        Reads.Found entry = Objects.requireNonNull(
-                router.<Reads.@Nullable Found>read(0, source -> source.find(table, key.getBytes(UTF_8), null)));
+        Reads.Found entry = router.read(0, source -> source.find(table, key.getBytes(UTF_8), null))
+                .orElseThrow();
         return new Commit(
                 entry.row().sequence(),
                 1,

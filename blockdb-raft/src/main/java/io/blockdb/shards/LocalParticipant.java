@@ -17,6 +17,7 @@ import io.blockdb.proof.CommitRecord;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -71,7 +72,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
             } catch (LockedException e) {
                 OpenPart holder = e.holder();
                 boolean gone = holder == null
-                        || (givesWay.test(holder) ? endIfDecided(holder) != null : awaitEnd(holder, deadline));
+                        || (givesWay.test(holder) ? endIfDecided(holder).isPresent() : awaitEnd(holder, deadline));
                 if (!gone || System.nanoTime() - deadline > 0) {
                     throw e;
                 }
@@ -80,9 +81,13 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /** Proposes a batch once, and does not wait for locks. */
-    CompletableFuture<Commit> propose(Share share, Executor answers) throws IOException {
-        return database.shard()
-                .write(share.author(), share.operations(), share.conditions(), share.requestId(), answers);
+    CompletableFuture<Commit> propose(Share share, Executor answers) {
+        try {
+            return database.shard()
+                    .write(share.author(), share.operations(), share.conditions(), share.requestId(), answers);
+        } catch (IOException | RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     private boolean awaitEnd(OpenPart part, long deadline) throws IOException {
@@ -118,29 +123,26 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /** Asks the home of a part. If that has decided, ends the part and returns the decision. */
-    @Nullable
-    Ending endIfDecided(OpenPart part) throws IOException {
-        Ending decided = router.step(router.layout().shardOf(part.home()), home -> home.outcome(part.transaction()));
-        if (decided != null && open(part.transaction()) != null) {
-            end(new Operation.EndPart(part.transaction(), decided.forParts()));
+    Optional<Ending> endIfDecided(OpenPart part) throws IOException {
+        Optional<Ending> decided =
+                router.step(router.layout().shardOf(part.home()), home -> home.outcome(part.transaction()));
+        if (decided.isPresent() && open(part.transaction()) != null) {
+            end(new Operation.EndPart(part.transaction(), decided.get().forParts()));
         }
         return decided;
     }
 
     /** As {@link #endIfDecided(OpenPart)} for several parts at once. */
-    List<@Nullable Ending> endIfDecided(List<OpenPart> parts) throws IOException {
-        return router.<@Nullable Ending>each(
-                IntStream.range(0, parts.size()).boxed().toList(), i -> endIfDecided(parts.get(i)));
+    List<Optional<Ending>> endIfDecided(List<OpenPart> parts) throws IOException {
+        return router.each(IntStream.range(0, parts.size()).boxed().toList(), i -> endIfDecided(parts.get(i)));
     }
 
     /** Has the home of a part decide now, and ends the part. */
     void recover(OpenPart part) throws IOException {
         Ending decided = router.step(
-                router.layout().shardOf(part.home()),
-                home -> home.abort(part.transaction(), "its coordinator did not commit it in time"));
-        if (decided == null) {
-            throw new IOException("transaction " + part.transaction() + " has an open part in its own home");
-        }
+                        router.layout().shardOf(part.home()),
+                        home -> home.abort(part.transaction(), "its coordinator did not commit it in time"))
+                .orElseThrow();
         end(new Operation.EndPart(part.transaction(), decided.forParts()));
     }
 
@@ -149,30 +151,30 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public @Nullable Ending outcome(String transaction) throws IOException {
-        Ending known = applied(transaction);
-        if (known != null) {
+    public Optional<Ending> outcome(String transaction) throws IOException {
+        Optional<Ending> known = applied(transaction);
+        if (known.isPresent()) {
             return known;
         }
         awaitCurrent();
         return applied(transaction);
     }
 
-    private @Nullable Ending applied(String transaction) throws IOException {
+    private Optional<Ending> applied(String transaction) throws IOException {
         Revision entry = database.shard().outcome(transaction);
         return entry == null
-                ? null
-                : new Ending(
+                ? Optional.empty()
+                : Optional.of(new Ending(
                         shard,
                         Objects.requireNonNull(database.transactions().outcome(transaction)),
                         database.blockOf(entry.sequence()),
-                        CommitRecord.parse(Objects.requireNonNull(entry.value())));
+                        CommitRecord.parse(Objects.requireNonNull(entry.value()))));
     }
 
     @Override
-    public @Nullable Ending abort(String transaction, String reason) throws IOException {
+    public Optional<Ending> abort(String transaction, String reason) throws IOException {
         try {
-            if (applied(transaction) == null) {
+            if (applied(transaction).isEmpty()) {
                 Blocking.await(
                         propose(Share.of(new Operation.EndTransaction(transaction, false, reason)), router.workers()));
             }
@@ -191,7 +193,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public @Nullable String earlier(Share share) throws IOException {
+    public Optional<String> earlier(Share share) throws IOException {
         awaitCurrent();
         ShardLedger ledger = database.shard();
         long sequence = share.requestId() == null ? -1 : ledger.request(share.author(), share.requestId());
@@ -200,12 +202,12 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
                 && ledger.table(put.table()).policy() == TablePolicy.WRITE_ONCE) {
             sequence = database.snapshot().newestSequence(put.table(), put.key());
         }
-        return sequence < 0 ? null : ledger.transactionOf(sequence);
+        return sequence < 0 ? Optional.empty() : Optional.ofNullable(ledger.transactionOf(sequence));
     }
 
     @Override
     public boolean wrote(String transaction, List<Operation> operations) throws IOException {
-        Ending ending = outcome(transaction);
+        Ending ending = outcome(transaction).orElse(null);
         return ending != null && database.shard().holds(ending.outcome().sequence() - operations.size(), operations);
     }
 }

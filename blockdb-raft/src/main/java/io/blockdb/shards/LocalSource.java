@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
@@ -83,9 +84,9 @@ record LocalSource(LocalParticipant replica) implements Source {
         Snapshot base = snapshot(cut);
         Set<TableName> lateTables = new HashSet<>();
         List<OpenPart> parts = replica.writing(read, base);
-        List<@Nullable Ending> decisions = replica.endIfDecided(parts);
+        List<Optional<Ending>> decisions = replica.endIfDecided(parts);
         for (int i = 0; i < parts.size(); i++) {
-            Ending decided = decisions.get(i);
+            Ending decided = decisions.get(i).orElse(null);
             if (decided != null
                     && decided.outcome().committed()
                     && decided.block().height() <= cut.height(decided.shard())) {
@@ -136,14 +137,17 @@ record LocalSource(LocalParticipant replica) implements Source {
             newest = Math.max(newest, snapshot.newestSequence(table, key));
         }
         boolean whole = replica.endIfDecided(replica.writing(read, snapshot)).stream()
-                .noneMatch(decided -> decided != null && decided.outcome().committed());
+                .flatMap(Optional::stream)
+                .noneMatch(decided -> decided.outcome().committed());
         return new Stamp(snapshot.height(), newest, whole);
     }
 
     @Override
-    public Reads.@Nullable Found find(TableName table, byte[] key, @Nullable Cut cut) throws IOException {
+    public Optional<Reads.Found> find(TableName table, byte[] key, @Nullable Cut cut) throws IOException {
         Row row = row(moment(table, new Footprint().addRead(table, key), cut).of(key), table, key, VALUE_BYTES_MAX);
-        return row == null ? null : new Reads.Found(row, database().blockOf(row.sequence()));
+        return row == null
+                ? Optional.empty()
+                : Optional.of(new Reads.Found(row, database().blockOf(row.sequence())));
     }
 
     private static Snapshot limited(Snapshot snapshot, long bytesMax) {

@@ -6,7 +6,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.proof.CommitRecord;
 import java.io.IOException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 
 /** The writes of one shard, and its side of two-phase commit. Every call but {@link #write} can be repeated. */
 interface Participant {
@@ -26,20 +26,17 @@ interface Participant {
     /** Ends a part. */
     void end(Operation.EndPart step) throws IOException;
 
-    /** How a transaction has ended here by now, or null. */
-    @Nullable
-    Ending outcome(String transaction) throws IOException;
+    /** How a transaction has ended here by now. */
+    Optional<Ending> outcome(String transaction) throws IOException;
 
-    /** Aborts a transaction here unless it has ended, and returns how it has. Null if it has an open part here. */
-    @Nullable
-    Ending abort(String transaction, String reason) throws IOException;
+    /** Aborts a transaction here unless it has ended, and returns how it has. Empty if it has an open part here. */
+    Optional<Ending> abort(String transaction, String reason) throws IOException;
 
     /** Whether an author has used a request id here within its lifetime. */
     boolean knowsRequest(String author, byte[] requestId) throws IOException;
 
-    /** The transaction that a share may repeat: that of its request id, or that of its first write-once key. Or null. */
-    @Nullable
-    String earlier(Share share) throws IOException;
+    /** The transaction that a share may repeat: that of its request id, or that of its first write-once key. */
+    Optional<String> earlier(Share share) throws IOException;
 
     /** Whether a transaction that has written as many entries here has written these operations. */
     boolean wrote(String transaction, List<Operation> operations) throws IOException;

@@ -201,7 +201,8 @@ public final class Reads {
      * @throws IllegalArgumentException if a ledger is shorter than the cut. That holds for all reads at a cut
      */
     public @Nullable Found find(TableName table, byte[] key, @Nullable Cut cut) throws IOException {
-        return router.read(router.layout().shardOf(table, key), source -> source.find(table, key, cut));
+        return router.read(router.layout().shardOf(table, key), source -> source.find(table, key, cut))
+                .orElse(null);
     }
 
     /** The entry of a row, with its value. Not for a row of a listing without values. */

@@ -9,19 +9,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** The way to all shards, wherever they are. Calls block. */
 interface Router {
     ShardLayout layout() throws IOException;
 
     /** Makes a step of two-phase commit. It may run twice. */
-    <R extends @Nullable Object> R step(int shard, Call<Participant, R> call) throws IOException;
+    <R> R step(int shard, Call<Participant, R> call) throws IOException;
 
     /** Writes a batch of one shard at most once. */
     Commit write(int shard, Share share) throws IOException;
 
-    <R extends @Nullable Object> R read(int shard, Call<Source, R> call) throws IOException;
+    <R> R read(int shard, Call<Source, R> call) throws IOException;
 
     /** Has a thread for each task. */
     Executor workers();
@@ -32,7 +31,7 @@ interface Router {
     }
 
     /** Does something for several shards at once, and returns the results in their order. */
-    default <R extends @Nullable Object> List<R> each(List<Integer> shards, Call<Integer, R> call) throws IOException {
+    default <R> List<R> each(List<Integer> shards, Call<Integer, R> call) throws IOException {
         List<R> results = new ArrayList<>();
         for (CompletableFuture<R> result : start(shards, call)) {
             results.add(Blocking.await(result));
@@ -41,7 +40,7 @@ interface Router {
     }
 
     /** As {@link #each}, with a result or a failure for each shard. The caller's thread does the last one. */
-    default <R extends @Nullable Object> List<CompletableFuture<R>> start(List<Integer> shards, Call<Integer, R> call) {
+    default <R> List<CompletableFuture<R>> start(List<Integer> shards, Call<Integer, R> call) {
         List<CompletableFuture<R>> results = new ArrayList<>();
         for (int shard : shards) {
             results.add(Blocking.start(

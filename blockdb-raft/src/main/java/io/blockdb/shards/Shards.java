@@ -66,7 +66,7 @@ public final class Shards {
         }
 
         @Override
-        public <R extends @Nullable Object> R step(int shard, Call<Participant, R> call) throws IOException {
+        public <R> R step(int shard, Call<Participant, R> call) throws IOException {
             return participants.call(shard, call);
         }
 
@@ -76,7 +76,7 @@ public final class Shards {
         }
 
         @Override
-        public <R extends @Nullable Object> R read(int shard, Call<Source, R> call) throws IOException {
+        public <R> R read(int shard, Call<Source, R> call) throws IOException {
             return sources.call(shard, call);
         }
 
@@ -117,7 +117,7 @@ public final class Shards {
     }
 
     /** Does something for all shards at once, and returns the results in their order. */
-    public <R extends @Nullable Object> List<R> each(Call<Integer, R> call) throws IOException {
+    public <R> List<R> each(Call<Integer, R> call) throws IOException {
         return router.each(router.all(), call);
     }
 
@@ -137,8 +137,8 @@ public final class Shards {
         if (member == null) {
             return start(() -> coordinator.write(split));
         }
-        return Blocking.start(Runnable::run, () -> participant(home, member).propose(split.share(home), answers))
-                .thenCompose(proposed -> proposed)
+        return participant(home, member)
+                .propose(split.share(home), answers)
                 .whenComplete((commit, failure) -> replicas.release(home))
                 .thenApply(commit -> new Written(home, commit, null))
                 .exceptionallyCompose(failure -> failure.getCause() instanceof LockedException

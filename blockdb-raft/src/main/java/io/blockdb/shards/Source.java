@@ -5,6 +5,7 @@ import io.blockdb.db.Query;
 import io.blockdb.db.ShardLedger;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,8 +54,8 @@ interface Source {
 
     Stamp stamp(TableName table, List<byte[]> keys) throws IOException;
 
-    /** A key with its block, or null if it is absent. */
-    Reads.@Nullable Found find(TableName table, byte[] key, @Nullable Cut cut) throws IOException;
+    /** A key with its block, if it is present. */
+    Optional<Reads.Found> find(TableName table, byte[] key, @Nullable Cut cut) throws IOException;
 
     /** The entry of a key with a sequence, with its value however large. */
     Row fetch(TableName table, byte[] key, long sequence) throws IOException;

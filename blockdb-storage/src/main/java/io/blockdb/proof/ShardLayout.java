@@ -81,8 +81,13 @@ public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
 
     /** The shard that holds a key of a client's table. */
     public int shardOf(TableName table, byte[] key) {
+        return shardOf(table, key, count());
+    }
+
+    /** The shard that holds a key in any cluster with so many shards. */
+    public static int shardOf(TableName table, byte[] key, int shards) {
         byte[] hash = Sha256.digest().digest(table.indexKey(key));
         int slot = (((hash[0] & 0xff) << 8) | (hash[1] & 0xff)) % SLOTS;
-        return slot % count();
+        return slot % shards;
     }
 }

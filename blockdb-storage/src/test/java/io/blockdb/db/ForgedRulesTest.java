@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
@@ -20,6 +21,8 @@ import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.ledger.ValuePlace;
 import io.blockdb.proof.BlockHeader;
+import io.blockdb.proof.CommitRecord;
+import io.blockdb.proof.DoneRecord;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.Origin;
@@ -119,6 +122,28 @@ class ForgedRulesTest {
         assertTrue(failure.reason().contains(reason), report::toString);
         assertEquals("ledger/0000000001.seg", failure.file());
         assertEquals(5, failure.height());
+    }
+
+    @Test
+    void whatTwoPhaseCommitForbids() throws IOException {
+        refused(
+                "ends a part that is not open",
+                put(SystemTables.FORMAT, "level", bytes("{\"level\":5}")),
+                put(SystemTables.TRANSACTIONS, "t", new DoneRecord(EngineFixture.ID, 1, 1, 0).encode()));
+        refused(
+                "expected 1 with digest",
+                put(SystemTables.FORMAT, "level", bytes("{\"level\":5}")),
+                put(SystemTables.TRANSACTIONS, "t", new CommitRecord(1, Hash.ZERO, List.of()).encode()));
+        refused("is not its sequence", put(SystemTables.PARTS, "key", NOTHING));
+        refused(
+                "no shard has an entry of _parts",
+                entry(
+                        EntryLeaf.KIND_PUT,
+                        SystemTables.PARTS,
+                        SystemTables.erasureKey(salted + 1),
+                        NOTHING,
+                        NOTHING,
+                        0));
     }
 
     @Test

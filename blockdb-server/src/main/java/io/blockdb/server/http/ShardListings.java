@@ -75,11 +75,11 @@ final class ShardListings {
     }
 
     /** A read at a cut that the client has chosen. */
-    interface Read<R extends @Nullable Object> {
+    interface Read<R> {
         R run() throws IOException;
     }
 
-    static <R extends @Nullable Object> R atCut(Read<R> read) throws IOException {
+    static <R> R atCut(Read<R> read) throws IOException {
         try {
             return read.run();
         } catch (IllegalArgumentException e) {

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -105,10 +106,9 @@ final class ShardRoutes {
         String at = ctx.queryParam("at");
         if (at != null && !at.matches("[0-9]+") && isHere(shard, ctx)) {
             Asked.caller(ctx).requireRead(table);
-            Reads.Found found = ShardListings.atCut(() -> all.reads().find(table, key, ShardListings.cut(ctx, all)));
-            if (found == null) {
-                throw ReadResource.notFound(key);
-            }
+            Reads.Found found = ShardListings.atCut(
+                            () -> Optional.ofNullable(all.reads().find(table, key, ShardListings.cut(ctx, all))))
+                    .orElseThrow(() -> ReadResource.notFound(key));
             ctx.attribute(ReadResource.HEIGHT, found.block().height());
         }
         CurrentReads.alsoAwait(ctx, () -> all.awaitWritten(shard, table, key));

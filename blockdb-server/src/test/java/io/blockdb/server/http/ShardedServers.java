@@ -77,11 +77,10 @@ final class ShardedServers implements AutoCloseable {
     }
 
     /** A key that begins with a prefix and belongs to a shard. */
-    String key(String table, String prefix, int shard) throws Exception {
-        ShardLayout layout = layout();
+    String key(String table, String prefix, int shard) {
         return IntStream.iterate(0, i -> i + 1)
                 .mapToObj(i -> prefix + i)
-                .filter(key -> layout.shardOf(TableName.of(table), key.getBytes(UTF_8)) == shard)
+                .filter(key -> ShardLayout.shardOf(TableName.of(table), key.getBytes(UTF_8), shards) == shard)
                 .findFirst()
                 .orElseThrow();
     }
@@ -101,7 +100,7 @@ final class ShardedServers implements AutoCloseable {
         all.putAll(more);
         all.put("cluster.shards", Integer.toString(shards));
         all.put("cluster.node_id", "node" + members.size());
-        all.put("server.port", Integer.toString(freePorts()));
+        all.putIfAbsent("server.port", Integer.toString(freePorts()));
         members.add(new RunningServer(directory(members.size()), all));
     }
 

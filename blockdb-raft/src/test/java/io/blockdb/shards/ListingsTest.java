@@ -1,0 +1,148 @@
+package io.blockdb.shards;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
+import io.blockdb.db.WriteBatch;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Compares scans and searches at random cuts with a sorted map. Each cut has a committed transaction whose parts are open. */
+final class ListingsTest extends WithThreeShards {
+    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final Random random = new Random(seed);
+    private final String which = "-Dblockdb.seed=" + seed;
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void everyCutKeepsItsContent(boolean indexed) throws IOException {
+        if (indexed) {
+            shards.define(new Operation.CreateIndex(TABLE, "by-n", "n", false));
+        }
+        NavigableMap<String, Integer> now = new TreeMap<>();
+        Map<Cut, NavigableMap<String, Integer>> cuts = new LinkedHashMap<>();
+        for (int round = 0; round < 10; round++) {
+            shards.decide("t" + round, Split.of(shards.layout, change(now)));
+            cuts.put(shards.reads.cut(), new TreeMap<>(now));
+            shards.recover();
+        }
+        for (int shard = 0; shard < ThreeShards.COUNT; shard++) {
+            shards.ledger(shard).buildIndexes((done, total) -> {});
+        }
+        for (Map.Entry<Cut, NavigableMap<String, Integer>> cut : cuts.entrySet()) {
+            checkScans(cut.getKey(), cut.getValue());
+            checkSearches(cut.getKey(), cut.getValue(), indexed);
+        }
+    }
+
+    private WriteBatch change(Map<String, Integer> now) {
+        WriteBatch batch = new WriteBatch();
+        random.ints(100, 200).distinct().limit(25).mapToObj(Integer::toString).forEach(key -> {
+            if (now.remove(key) != null && random.nextBoolean()) {
+                batch.delete(TABLE, bytes(key));
+            } else {
+                now.put(key, random.nextInt(10));
+                batch.put(
+                        TABLE,
+                        bytes(key),
+                        bytes("{\"n\":" + now.get(key) + "}" + " ".repeat(random.nextInt(10) == 0 ? 20_000 : 0)));
+            }
+        });
+        return batch;
+    }
+
+    private Map.Entry<String, Integer> entry(Row row) throws IOException {
+        return Map.entry(
+                new String(row.key(), UTF_8), shards.reads.revision(TABLE, row).value()[5] - '0');
+    }
+
+    private void checkScans(Cut cut, NavigableMap<String, Integer> content) throws IOException {
+        NavigableMap<String, Integer> expected = content.subMap("110", true, "190", false);
+        for (boolean reverse : List.of(false, true)) {
+            MergedRows rows = shards.reads.list(
+                    new Listing(TABLE, KeyRange.between(bytes("110"), bytes("190")), reverse, false, false), 1, cut);
+            List<Map.Entry<String, Integer>> found = new ArrayList<>();
+            for (Row row; (row = rows.next()) != null; ) {
+                found.add(entry(row));
+            }
+            assertEquals(List.copyOf((reverse ? expected.descendingMap() : expected).entrySet()), found, which);
+        }
+    }
+
+    private void checkSearches(Cut cut, Map<String, Integer> content, boolean indexed) throws IOException {
+        List<Map.Entry<String, Integer>> expected = content.entrySet().stream()
+                .filter(entry -> entry.getValue() >= 3)
+                .toList();
+        Query query = Query.of(TABLE).where("n >= 3").limit(1 + random.nextInt(7));
+        Searches.Result counted = shards.reads.search(query.counting(), cut);
+        assertEquals(expected.size(), counted.count(), which);
+        assertEquals(indexed ? "by-n" : null, counted.index(), which);
+        assertEquals(
+                expected,
+                pages(query, cut).stream().sorted(Map.Entry.comparingByKey()).toList(),
+                which);
+        assertEquals(
+                expected.stream().sorted(Map.Entry.comparingByValue()).toList(), pages(query.order("n"), cut), which);
+    }
+
+    private List<Map.Entry<String, Integer>> pages(Query query, Cut cut) throws IOException {
+        List<Map.Entry<String, Integer>> found = new ArrayList<>();
+        byte[] after = null;
+        do {
+            Searches.Result page = shards.reads.search(query.after(after), cut);
+            assertTrue(page.hits().size() <= query.limit(), which);
+            for (Searches.Hit hit : page.hits()) {
+                found.add(entry(hit.row()));
+            }
+            after = page.next();
+        } while (after != null);
+        return found;
+    }
+
+    @Test
+    void aScanOfATransactionShowsItsOwnWrites() throws IOException {
+        shards.decide("before", shards.puts("old", "0a", "1a", "1c", "2a"));
+        ShardTransaction transaction = shards.begin("t");
+        transaction.delete(TABLE, shards.key("1a"));
+        transaction.put(TABLE, shards.key("1b"), bytes("new"), 0);
+        transaction.put(TABLE, shards.key("0a"), bytes("changed"), 0);
+        List<String> values = new ArrayList<>();
+        try (ShardTransaction.Scan scan = transaction.scan(TABLE, KeyRange.all())) {
+            for (Revision entry; (entry = scan.next()) != null; ) {
+                values.add(new String(entry.value(), UTF_8));
+            }
+        }
+        assertEquals(List.of("changed", "new", "old", "old"), values);
+        transaction.commit();
+        assertEquals("changed - new", shards.stored("0a", "1a", "1b"));
+    }
+
+    @Test
+    void aTableExistsAsSoonAsItsFirstKeyIsCommitted() throws IOException {
+        TableName fresh = TableName.of("fresh");
+        shards.decide(
+                "t",
+                Split.of(
+                        shards.layout, shards.batch(TABLE, "x", "0a").put(fresh, shards.key(fresh, "1a"), bytes("x"))));
+        assertEquals(
+                List.of(TABLE, TableName.DEFAULT, fresh),
+                shards.reads.tables(false, shards.reads.cut()).stream()
+                        .map(table -> table.info().name())
+                        .toList());
+    }
+}

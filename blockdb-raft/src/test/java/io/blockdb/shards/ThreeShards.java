@@ -1,0 +1,278 @@
+package io.blockdb.shards;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Commit;
+import io.blockdb.db.OpenPart;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Options;
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.raft.OverTheWire;
+import io.blockdb.raft.ShardService.Call;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Three embedded ledgers as the shards of a cluster. The calls between them are the real ones, but they run in the caller's
+ * thread, so a test decides their order. Keys are named after their shard: {@code key("1x")} belongs to shard 1.
+ */
+final class ThreeShards implements AutoCloseable {
+    static final TableName TABLE = TableName.of("accounts");
+    static final int COUNT = 3;
+
+    private static final Options OPTIONS = Options.defaults()
+            .withSegmentSize(1 << 20)
+            .withMemtableSizeLimit(1 << 20)
+            .withDiskReserve(0)
+            .withWalSyncIntervalMillis(60_000)
+            .withCheckpointIntervalMillis(0)
+            .withCheckpointAtClose(false);
+
+    final ShardLayout layout;
+    final Router router = router((call, delivery) -> delivery.call());
+    final Coordinator coordinator = coordinator(router);
+    final Reads reads = new Reads(router, coordinator);
+
+    private final Path root;
+    private final BlockDb[] ledgers = new BlockDb[COUNT];
+
+    /** Delivers, repeats, holds back or drops a call such as {@code prepare 1}. */
+    interface Network {
+        Object send(String call, Callable<Object> delivery) throws Exception;
+    }
+
+    ThreeShards(Path root) throws IOException {
+        this.root = root;
+        open();
+        List<VerifierKey> keys = new ArrayList<>();
+        for (BlockDb ledger : ledgers) {
+            keys.add(ledger.keys().get(0).key());
+        }
+        layout = new ShardLayout(3, keys);
+        for (BlockDb ledger : ledgers) {
+            ledger.shard().declare(layout);
+        }
+        define(new Operation.CreateTable(TABLE, TablePolicy.VERSIONED, false));
+    }
+
+    private void open() throws IOException {
+        for (int shard = 0; shard < COUNT; shard++) {
+            ledgers[shard] = BlockDb.open(root.resolve("shard" + shard), OPTIONS);
+        }
+    }
+
+    /** Forgets all that is only in memory, as a new leader has. */
+    void restart() throws IOException {
+        close();
+        open();
+    }
+
+    /** Replaces a ledger by a copy of its blocks, as a member does to which the shard moves. */
+    void move(int shard) throws IOException {
+        Path target = root.resolve("moved" + shard);
+        try (BlockDb old = ledgers[shard];
+                BlockDb copy = BlockDb.openMember(target, OPTIONS);
+                LedgerCursor blocks = old.engine().blocksFrom(0)) {
+            for (LedgerBlock block; (block = blocks.next()) != null; ) {
+                copy.engine().appendVerified(block);
+                copy.engine().publish(block.position());
+            }
+        }
+        ledgers[shard] = BlockDb.open(target, OPTIONS);
+    }
+
+    BlockDb ledger(int shard) {
+        return ledgers[shard];
+    }
+
+    LocalParticipant shard(int shard) {
+        return new LocalParticipant(shard, ledgers[shard], () -> CompletableFuture.completedFuture(null), router);
+    }
+
+    static Coordinator coordinator(Router router) {
+        return new Coordinator(router, "test", OPTIONS.environment().clock()::micros);
+    }
+
+    Coordinator over(Network network) {
+        return coordinator(router(network));
+    }
+
+    Router router(Network network) {
+        return new Router() {
+            @Override
+            public ShardLayout layout() {
+                return layout;
+            }
+
+            @Override
+            public <R> R step(int shard, Call<Participant, R> call) throws IOException {
+                return call.on(behind(network, Participant.class, shard, () -> shard(shard)));
+            }
+
+            @Override
+            public Commit write(int shard, Share share) throws IOException {
+                return step(shard, participant -> participant.write(share));
+            }
+
+            @Override
+            public <R> R read(int shard, Call<Source, R> call) throws IOException {
+                return call.on(behind(network, Source.class, shard, () -> new LocalSource(shard(shard))));
+            }
+
+            @Override
+            public Executor workers() {
+                return Runnable::run;
+            }
+        };
+    }
+
+    private static <T> T behind(Network network, Class<T> type, int shard, Supplier<T> target) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(),
+                new Class<?>[] {type},
+                (proxy, method, arguments) -> network.send(
+                        method.getName() + " " + shard, () -> OverTheWire.call(target.get(), method, arguments))));
+    }
+
+    /** A network that loses all calls from the first one with a name on, as if the caller had died. */
+    static Network deadFrom(String first) {
+        AtomicBoolean dead = new AtomicBoolean();
+        return (call, delivery) -> {
+            if (dead.get() || call.startsWith(first)) {
+                dead.set(true);
+                throw new OutcomeUnknownException("no answer", null);
+            }
+            return delivery.call();
+        };
+    }
+
+    // ---- Data
+
+    byte[] key(String name) {
+        return key(TABLE, name);
+    }
+
+    byte[] key(TableName table, String name) {
+        return IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> (name + "#" + i).getBytes(UTF_8))
+                .filter(key -> layout.shardOf(table, key) == name.charAt(0) - '0')
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** A batch that puts one value into some keys. */
+    WriteBatch batch(TableName table, String value, String... names) {
+        WriteBatch batch = new WriteBatch();
+        for (String name : names) {
+            batch.put(table, key(table, name), value.getBytes(UTF_8));
+        }
+        return batch;
+    }
+
+    Split puts(String value, String... names) {
+        return Split.of(layout, batch(TABLE, value, names));
+    }
+
+    Written write(WriteBatch batch) throws IOException {
+        return coordinator.write(Split.of(layout, batch));
+    }
+
+    Commit define(Operation operation) throws IOException {
+        return new Definitions(router, coordinator, reads).change(operation, "");
+    }
+
+    ShardTransaction begin(String id) throws IOException {
+        return new ShardTransaction(
+                router, coordinator, table -> ledgers[0].shard().table(table).policy(), id, "", false);
+    }
+
+    /** Leaves a transaction with all parts open and no decision. */
+    void prepare(String id, long age, Split split) {
+        assertThrows(
+                OutcomeUnknownException.class, () -> over(deadFrom("decide")).commit(id, age, split));
+    }
+
+    /** Leaves a transaction committed, with all parts open. */
+    Written decide(String id, Split split) throws IOException {
+        return over(deadFrom("end")).commit(id, 1, split);
+    }
+
+    /** What the ledgers themselves hold, with {@code -} for an absent key. */
+    String stored(String... names) throws IOException {
+        StringJoiner values = new StringJoiner(" ");
+        for (String name : names) {
+            byte[] value = ledgers[name.charAt(0) - '0'].get(TABLE, key(name));
+            values.add(value == null ? "-" : new String(value, UTF_8));
+        }
+        return values.toString();
+    }
+
+    /** What a client reads at a cut, or without one. */
+    String read(Cut cut, String... names) throws IOException {
+        StringJoiner values = new StringJoiner(" ");
+        for (String name : names) {
+            Reads.Found found = reads.find(TABLE, key(name), cut);
+            values.add(found == null ? "-" : new String(found.row().value(), UTF_8));
+        }
+        return values.toString();
+    }
+
+    List<OpenPart> openParts() throws IOException {
+        List<OpenPart> open = new ArrayList<>();
+        for (BlockDb ledger : ledgers) {
+            open.addAll(ledger.shard().open(ledger.snapshot()));
+        }
+        return open;
+    }
+
+    long entries() {
+        return Arrays.stream(ledgers)
+                .mapToLong(ledger -> ledger.snapshot().sequence())
+                .sum();
+    }
+
+    /** Lets enough time pass for all open parts to be recovered. */
+    void recover() throws IOException {
+        Recovery recovery = new Recovery(coordinator::now);
+        List<LocalParticipant> all =
+                IntStream.range(0, COUNT).mapToObj(this::shard).toList();
+        recovery.look(all, 0);
+        recovery.look(all, TimeUnit.MINUTES.toNanos(1));
+        assertEquals(List.of(), openParts());
+    }
+
+    void verify() throws IOException {
+        for (BlockDb ledger : ledgers) {
+            assertEquals(List.of(), ledger.verify((done, total, blocks) -> {}).failures());
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (BlockDb ledger : ledgers) {
+            ledger.close();
+        }
+    }
+}

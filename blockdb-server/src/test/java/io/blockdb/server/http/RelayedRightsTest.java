@@ -1,0 +1,73 @@
+package io.blockdb.server.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.blockdb.access.Grant;
+import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A request that another member answers has the rights of its caller, and no client can claim others. */
+@Tag("once")
+@Timeout(600)
+final class RelayedRightsTest {
+    @Test
+    void theHolderOfTheShardChecksTheCaller(@TempDir Path temp) throws Exception {
+        String adminId;
+        String admin;
+        String reader;
+        try (BlockDb db = BlockDb.open(temp.resolve("node0"), Options.defaults())) {
+            adminId = db.principals()
+                    .add("ada", List.of(new Grant(Role.ADMIN, null)), "")
+                    .id();
+            admin = token(db, adminId);
+            reader = token(
+                    db,
+                    db.principals()
+                            .add("rex", List.of(new Grant(Role.READER, TableName.of("open"))), "")
+                            .id());
+        }
+        try (ShardedServers cluster =
+                new ShardedServers(temp, 4, Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true"))) {
+            cluster.growTo(4);
+            RunningServer member = cluster.member(IntStream.range(0, 4)
+                    .filter(each -> !cluster.holds(each, 1))
+                    .findFirst()
+                    .orElseThrow());
+            for (String table : List.of("open", "closed")) {
+                String key = cluster.key(table, "k", 1);
+                String put = JsonTree.text(Map.of("table", table, "key", key, "value", "v"));
+                assertEquals(403, member.post("/api/v1/put", put, reader).status());
+                assertEquals(201, member.post("/api/v1/put", put, admin).status());
+                for (String path : List.of(
+                        "/api/v1/get/" + key + "?table=" + table,
+                        "/api/v1/scan?table=" + table,
+                        "/" + table + "/store")) {
+                    String claim = "X-BlockDB-Principal: " + adminId;
+                    assertEquals(200, member.get(path, admin).status(), path);
+                    assertEquals(
+                            table.equals("open") ? 200 : 403,
+                            member.get(path, reader, claim).status(),
+                            path);
+                    assertEquals(401, member.get(path, claim).status(), path);
+                }
+            }
+            assertEquals(403, member.get("/api/v1/scan?table=_parts", admin).status());
+        }
+    }
+
+    private static String token(BlockDb db, String principal) throws IOException {
+        return "Authorization: Bearer "
+                + db.principals().createToken(principal, "test", 0, "").text().reveal();
+    }
+}

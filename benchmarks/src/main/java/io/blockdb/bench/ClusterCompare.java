@@ -135,7 +135,7 @@ final class ClusterCompare implements Callable<Integer> {
                 .orElse("");
     }
 
-    private static void stop(ClusterMembers members) {
+    static void stop(ClusterMembers members) {
         try {
             members.close();
         } catch (IOException e) {
@@ -226,7 +226,8 @@ final class ClusterCompare implements Callable<Integer> {
                 step.work().reads() ? ClusterEntries.existing(existing, KEYS_READ) : ClusterEntries.fresh(++sets);
         return new ClusterLoad(members, step.work(), entries)
                 .measure(
-                        step,
+                        step.name(),
+                        step.connections(),
                         round,
                         step.toLeader() ? List.of(members.address(leader)) : members.addresses(),
                         leader,

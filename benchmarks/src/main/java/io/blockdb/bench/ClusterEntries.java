@@ -1,5 +1,7 @@
 package io.blockdb.bench;
 
+import io.blockdb.base.TableName;
+import io.blockdb.proof.ShardLayout;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
@@ -24,6 +26,8 @@ final class ClusterEntries {
     private final long first;
     private final long existing;
     private long next;
+    private int shards = 1;
+    private int lastShard = -1;
 
     private ClusterEntries(int set, long existing) {
         this.first = (long) set << SET_BITS;
@@ -51,6 +55,24 @@ final class ClusterEntries {
 
     /** Writes the next key. */
     void key(ByteBuffer out, int at) {
+        int before = lastShard;
+        do {
+            anyKey(out, at);
+            if (shards > 1) {
+                byte[] key = new byte[KEY_BYTES];
+                out.get(at, key);
+                lastShard = ShardLayout.shardOf(TableName.DEFAULT, key, shards);
+            }
+        } while (shards > 1 && lastShard == before);
+    }
+
+    /** From now on, each key belongs to another shard than the one before. */
+    ClusterEntries alternating(int count) {
+        shards = count;
+        return this;
+    }
+
+    private void anyKey(ByteBuffer out, int at) {
         long number = first + (existing == 0 ? next++ : (long) (random.nextDouble() * existing));
         long mixed = mix(number);
         for (int i = 0; i < KEY_BYTES; i++) {

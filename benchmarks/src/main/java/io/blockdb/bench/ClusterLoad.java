@@ -44,10 +44,16 @@ final class ClusterLoad {
 
     /** Sends requests for some time, and measures after the warm-up. */
     ClusterMeasurement measure(
-            ClusterStep step, int round, List<InetSocketAddress> targets, int leader, double warmup, double seconds)
+            String step,
+            int connections,
+            int round,
+            List<InetSocketAddress> targets,
+            int leader,
+            double warmup,
+            double seconds)
             throws IOException {
         left = Long.MAX_VALUE;
-        Costs costs = run(targets, step.connections(), warmup, seconds);
+        Costs costs = run(targets, connections, warmup, seconds);
         double count = (double) Math.max(1, nanos.getTotalCount()) * work.entries();
         double followers = 0;
         for (int i = 0; i < costs.members.length; i++) {
@@ -55,7 +61,7 @@ final class ClusterLoad {
         }
         return new ClusterMeasurement(
                 members.kind().toString(),
-                step.name(),
+                step,
                 round,
                 nanos.getTotalCount() * work.entries() / (costs.time / 1e9),
                 nanos.getValueAtPercentile(50) / 1e3,

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The processes of one cluster on the loopback.
@@ -33,9 +34,12 @@ final class ClusterMembers implements AutoCloseable {
     private final List<Process> processes = new ArrayList<>();
     private final HttpClient http =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
+    private final List<String> options;
     private boolean closed;
 
-    ClusterMembers(ClusterKind kind, String program, Path directory, int firstPort) throws IOException {
+    ClusterMembers(ClusterKind kind, String program, Path directory, int firstPort, String... options)
+            throws IOException {
+        this.options = List.of(options);
         this.kind = kind;
         this.program = program;
         this.directory = Directories.fresh(directory.resolve(kind.toString()));
@@ -66,6 +70,8 @@ final class ClusterMembers implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectInput(new File("/dev/null"))
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(log(member).toFile()));
+        builder.command(
+                Stream.concat(builder.command().stream(), options.stream()).toList());
         // The user's settings are meant for another server.
         builder.environment()
                 .keySet()
@@ -120,6 +126,17 @@ final class ClusterMembers implements AutoCloseable {
             return answer.statusCode() == 200 ? answer.body() : "";
         } catch (IOException e) {
             return "";
+        }
+    }
+
+    /** Waits until BlockDB has no replica or leader left to move. */
+    void awaitBalance() throws IOException, InterruptedException {
+        long deadline = System.nanoTime() + START_NANOS;
+        while (!get(0, "/cluster/balance").contains("\"moves\":[]")) {
+            if (System.nanoTime() > deadline) {
+                throw new IOException("the shards do not settle: " + get(0, "/cluster/balance"));
+            }
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }
     }
 

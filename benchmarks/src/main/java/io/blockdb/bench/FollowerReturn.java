@@ -32,7 +32,7 @@ record FollowerReturn(int megabytes, double seconds, double putsBefore, double p
             new ClusterLoad(members, ClusterWork.MEGABYTE, entries).send(target, 2, Math.min(left, MEGABYTES_AT_ONCE));
         }
         double before = new ClusterLoad(members, LOAD.work(), entries)
-                .measure(LOAD, 0, target, leader, BEFORE_SECONDS, BEFORE_SECONDS)
+                .measure(LOAD.name(), LOAD.connections(), 0, target, leader, BEFORE_SECONDS, BEFORE_SECONDS)
                 .perSecond();
         FutureTask<Double> restart = new FutureTask<>(() -> {
             long begin = System.nanoTime();
@@ -43,7 +43,7 @@ record FollowerReturn(int megabytes, double seconds, double putsBefore, double p
         DoubleSummaryStatistics meanwhile = new DoubleSummaryStatistics();
         while (!restart.isDone()) {
             meanwhile.accept(new ClusterLoad(members, LOAD.work(), entries)
-                    .measure(LOAD, 0, target, leader, 0, 1)
+                    .measure(LOAD.name(), LOAD.connections(), 0, target, leader, 0, 1)
                     .perSecond());
         }
         try {

@@ -20,7 +20,8 @@ import picocli.CommandLine.Command;
             VerifyWorker.class,
             WatchWorker.class,
             FindWorker.class,
-            ClusterCompare.class
+            ClusterCompare.class,
+            ShardCompare.class
         })
 public final class Main {
     private Main() {}

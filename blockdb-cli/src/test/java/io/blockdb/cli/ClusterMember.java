@@ -18,6 +18,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The packaged server as a member of a cluster, on free loopback ports. */
 final class ClusterMember implements AutoCloseable {
@@ -105,12 +107,25 @@ final class ClusterMember implements AutoCloseable {
         launch("--peers", String.join(",", peers));
     }
 
+    /** Starts a member with shards. The others reach it at another host, where a {@link Cable} listens. */
+    void startBehind(String host, List<ClusterMember> founders, int shards) throws IOException {
+        String peers = Stream.concat(founders.stream(), Stream.of(this))
+                .distinct()
+                .map(member -> member.id + ":" + host + ":" + member.port)
+                .collect(Collectors.joining(","));
+        launch("--peers=" + peers, "--shards=" + shards);
+    }
+
+    int raftPort() {
+        return raftPort;
+    }
+
     /** Starts the process with an empty directory, so that it joins the cluster of a member. */
     void join(ClusterMember member) throws IOException {
         launch("--join", HOST + ":" + member.port);
     }
 
-    private void launch(String option, String value) throws IOException {
+    private void launch(String... arguments) throws IOException {
         ProcessBuilder builder = Launched.prepare(
                         Path.of(Launched.CLI).resolveSibling("blockdb-server").toString(),
                         "--host",
@@ -122,13 +137,12 @@ final class ClusterMember implements AutoCloseable {
                         "--data-dir",
                         directory.toString(),
                         "--cluster-id",
-                        id,
-                        option,
-                        value)
+                        id)
                 .redirectErrorStream(true)
                 .redirectOutput(log().toFile());
+        builder.command().addAll(List.of(arguments));
         // The second compiler would take half of the processor time of these short lives.
-        builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m -XX:TieredStopAtLevel=1");
+        builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m -XX:MaxDirectMemorySize=512m -XX:TieredStopAtLevel=1");
         process = builder.start();
     }
 

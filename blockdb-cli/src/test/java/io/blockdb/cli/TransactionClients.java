@@ -1,5 +1,7 @@
 package io.blockdb.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.cli.TransactionHistory.Committed;
 import io.blockdb.client.wire.JsonTree;
 import java.io.IOException;
@@ -14,12 +16,16 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,6 +46,8 @@ final class TransactionClients implements AutoCloseable {
     private final TransactionHistory history = new TransactionHistory(accounts());
     private volatile List<String> servers;
     private volatile boolean ending;
+    private final Queue<String> ids = new ConcurrentLinkedQueue<>();
+    private volatile boolean sharded;
 
     /** Creates the accounts. */
     TransactionClients(List<String> servers) throws IOException {
@@ -70,6 +78,41 @@ final class TransactionClients implements AutoCloseable {
         servers = now;
     }
 
+    /** The cluster has shards: the clients also read all accounts in one request, and no ledger gives the order. */
+    void withShards() {
+        sharded = true;
+    }
+
+    /** The ids of the transactions that were committed. */
+    List<String> ids() {
+        return List.copyOf(ids);
+    }
+
+    /** A value is a balance, and then something that makes it unique. */
+    private static long balance(Object value) {
+        return Long.parseLong(String.valueOf(value).split(" ", -1)[0]);
+    }
+
+    private Answer readAll(Random random) throws IOException {
+        long begun = System.nanoTime();
+        Answer all = send(
+                random,
+                "POST",
+                "/" + TABLE + "/keys",
+                accounts().keySet().stream()
+                        .collect(Collectors.joining("\",\"", "[\"", "\"]"))
+                        .getBytes(UTF_8));
+        if (all.status() == 200) {
+            history.add(new Committed(
+                    -1,
+                    begun,
+                    System.nanoTime(),
+                    accounts().keySet().stream().collect(Collectors.toMap(key -> key, all::text)),
+                    Map.of()));
+        }
+        return all;
+    }
+
     void start(long seed) {
         for (int i = 0; i < CLIENTS; i++) {
             Random random = new Random(seed + i);
@@ -83,12 +126,17 @@ final class TransactionClients implements AutoCloseable {
     }
 
     /** Waits until this many more transactions were committed. */
-    void awaitCommits(int more) throws InterruptedException {
-        int enough = history.size() + more;
+    void awaitCommits(int more) throws InterruptedException, ExecutionException {
+        int enough = ids.size() + more;
         CountDownLatch never = new CountDownLatch(1);
         long begin = System.nanoTime();
-        while (history.size() < enough) {
-            if (System.nanoTime() - begin > PATIENCE_NANOS || running.stream().anyMatch(Future::isDone)) {
+        while (ids.size() < enough) {
+            for (Future<?> each : running) {
+                if (each.isDone()) {
+                    each.get();
+                }
+            }
+            if (System.nanoTime() - begin > PATIENCE_NANOS) {
                 throw new AssertionError("the clients do not get on: " + history.size() + " commits");
             }
             boolean unused = never.await(10, TimeUnit.MILLISECONDS);
@@ -101,6 +149,10 @@ final class TransactionClients implements AutoCloseable {
         ending = true;
         for (Future<?> each : running) {
             each.get();
+        }
+        if (sharded) {
+            require(200, readAll(new Random()));
+            return history.problemInAnyOrder();
         }
         return history.problem();
     }
@@ -119,12 +171,17 @@ final class TransactionClients implements AutoCloseable {
     }
 
     private Answer ask(Random random, String method, String path, Map<String, Object> body) throws IOException {
-        List<String> there = servers;
+
         byte[] json = JsonTree.write(out -> {
             for (Map.Entry<String, Object> field : body.entrySet()) {
                 out.writeObjectField(field.getKey(), field.getValue());
             }
         });
+        return send(random, method, path, json);
+    }
+
+    private Answer send(Random random, String method, String path, byte[] json) throws IOException {
+        List<String> there = servers;
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create(there.get(random.nextInt(there.size())) + path.replace("~", "%7E")))
                 .timeout(Duration.ofSeconds(20))
@@ -148,6 +205,10 @@ final class TransactionClients implements AutoCloseable {
         Map<String, String> writes = new HashMap<>();
         boolean adds = random.nextInt(8) == 0;
         try {
+            if (sharded && random.nextInt(8) == 0) {
+                readAll(random);
+                return;
+            }
             Answer begin = ask(random, "POST", "/api/v1/tx", adds ? Map.of("read_only", true) : Map.of());
             if (begin.status() != 201) {
                 return;
@@ -193,7 +254,7 @@ final class TransactionClients implements AutoCloseable {
         Answer scan = ask(random, "POST", path + "/scan", Map.of("table", TABLE));
         if (scan.status() == 200 && scan.fields().get("entries") instanceof List<?> entries) {
             long total = entries.stream()
-                    .mapToLong(entry -> Long.parseLong(String.valueOf(((Map<?, ?>) entry).get("value"))))
+                    .mapToLong(entry -> balance(((Map<?, ?>) entry).get("value")))
                     .sum();
             if (total != ACCOUNTS * BALANCE) {
                 throw new AssertionError("a transaction saw a total of " + total + ": " + entries);
@@ -219,13 +280,14 @@ final class TransactionClients implements AutoCloseable {
             return false;
         }
         reads.put(account, get.text("value"));
-        writes.put(account, Long.toString(Long.parseLong(get.text("value")) + amount));
+        writes.put(account, (balance(get.text("value")) + amount) + " " + random.nextLong());
         Answer put = ask(
                 random, "POST", path + "/put", Map.of("table", TABLE, "key", account, "value", writes.get(account)));
         return put.status() == 200;
     }
 
     private void committed(Answer answer, long begun, Map<String, String> reads, Map<String, String> writes) {
+        ids.add(answer.text("tx_id"));
         long sequence = Long.parseLong(answer.text("sequence_number"));
         history.add(new Committed(sequence, begun, System.nanoTime(), reads, writes));
     }

@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,35 @@ final class TransactionHistory {
 
     synchronized int size() {
         return committed.size();
+    }
+
+    /**
+     * As {@link #problem}, where no ledger gives the order. No value may be written twice, and a transaction must read what
+     * it overwrites. Then any transaction that can come next may be taken.
+     */
+    synchronized @Nullable String problemInAnyOrder() {
+        List<Committed> left = new ArrayList<>(committed);
+        Map<String, String> now = new HashMap<>(initial);
+        while (!left.isEmpty()) {
+            long firstEnd = left.stream().mapToLong(Committed::ended).min().orElseThrow();
+            List<Committed> begun =
+                    left.stream().filter(each -> each.begun() <= firstEnd).toList();
+            Optional<Committed> next = begun.stream()
+                    .filter(each -> now.entrySet().containsAll(each.reads().entrySet()))
+                    .filter(each -> each.writes().keySet().stream()
+                            .allMatch(key -> left.stream()
+                                            .filter(other -> now.get(key)
+                                                    .equals(other.reads().get(key)))
+                                            .count()
+                                    == 1))
+                    .findFirst();
+            if (next.isEmpty()) {
+                return "after " + now + ", none of these can come next: " + begun;
+            }
+            now.putAll(next.get().writes());
+            left.remove(next.get());
+        }
+        return null;
     }
 
     /** Returns what is wrong, or null. */

@@ -6,7 +6,6 @@ import io.blockdb.db.Timings;
 import io.blockdb.server.config.Exposure;
 import io.blockdb.server.config.FileHandles;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.feed.DatabaseSource;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
 import io.blockdb.server.http.BackupResource;
@@ -61,7 +60,7 @@ record Serving(
         Timings timings = new Timings();
         Node node = startNode(config, handles.options(config).withTimings(timings));
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
-        Feed feed = new Feed(new DatabaseSource(node), FeedLimits.of(config.limits()));
+        Feed feed = Feed.of(node, FeedLimits.of(config.limits()));
         feed.bindTo(metrics);
         try {
             AtomicReference<@Nullable Certificates> shown = new AtomicReference<>(certificates);

@@ -1,18 +1,12 @@
 package io.blockdb.server.feed;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.LedgerFeed;
 import io.blockdb.ledger.LedgerBlock;
-import io.blockdb.ledger.StoredValue;
 import io.blockdb.proof.EntryLeaf;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time. The events can be passed to any thread.
  */
 final class BlockEvents {
-    private static final JsonFactory JSON = new JsonFactory();
     private static final int WITH_VALUE = 1;
     private static final int BASE64 = 2;
 
@@ -89,64 +82,10 @@ final class BlockEvents {
         if (entry == null) {
             throw new IllegalStateException("no entry is selected");
         }
-        boolean tellsValue = withValue && !entry.table().isWithheld();
-        StoredValue stored = tellsValue && entry.kind() == EntryLeaf.KIND_PUT ? block.value(index) : null;
-        byte[] value = stored == null || stored.isErased() ? null : stored.value();
-        byte[] key = entry.key();
-        boolean text = !base64 && isUtf8(key) && (value == null || isUtf8(value));
-        long sequence = sequence(index);
-        ByteArrayOutputStream out = new ByteArrayOutputStream(256 + key.length + (value == null ? 0 : value.length));
-        EventText.begin(out, "entry", new EventId(ledger, sequence + 1, shortHash));
-        try (JsonGenerator json = JSON.createGenerator(out)) {
-            json.writeStartObject();
-            json.writeNumberField("sequence_number", sequence);
-            json.writeNumberField("height", block.header().height());
-            json.writeStringField("table", entry.table().toString());
-            writeBytes(json, "key", key, text);
-            json.writeStringField("encoding", text ? "text" : "base64");
-            json.writeStringField("kind", entry.kind() == EntryLeaf.KIND_PUT ? "put" : "delete");
-            if (value != null) {
-                writeBytes(json, "value", value, text);
-            } else if (tellsValue) {
-                json.writeNullField("value");
-            }
-            if (stored != null && stored.isErased()) {
-                json.writeNumberField("erasure_sequence", feed.erasedBy(sequence));
-            }
-            if (entry.expiresAt() > 0) {
-                json.writeNumberField("expires_at", entry.expiresAt());
-            }
-            json.writeNumberField("timestamp", block.header().timestamp());
-            if (!entry.author().isEmpty()) {
-                json.writeStringField("author", entry.author());
-            }
-            json.writeEndObject();
-        }
-        EventText.end(out);
+        FeedEntry read = FeedEntry.read(feed, block, index, entry, withValue);
+        ByteArrayOutputStream out = new ByteArrayOutputStream(read.bytes());
+        EventText.begin(out, new EventId(ledger, sequence(index) + 1, shortHash));
+        read.writeData(out, null, withValue, base64);
         return out.toByteArray();
-    }
-
-    private static void writeBytes(JsonGenerator json, String name, byte[] bytes, boolean text) throws IOException {
-        if (text) {
-            json.writeStringField(name, new String(bytes, StandardCharsets.UTF_8));
-        } else {
-            json.writeBinaryField(name, bytes);
-        }
-    }
-
-    private static boolean isUtf8(byte[] bytes) {
-        int or = 0;
-        for (byte b : bytes) {
-            or |= b;
-        }
-        if (or >= 0) {
-            return true;
-        }
-        try {
-            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
-            return true;
-        } catch (CharacterCodingException e) {
-            return false;
-        }
     }
 }

@@ -34,11 +34,11 @@ final class CatchUp {
     /** Bytes of blocks that one slice reads, before other watchers have their turn. */
     private static final long SLICE_BYTES = 4 << 20;
     /** Up to this many entries are read through. If there are more, the index provides those of the key. */
-    private static final long ENTRIES_READ_THROUGH = 2_000;
+    static final long ENTRIES_READ_THROUGH = 2_000;
     /** Maximum number of entries of a key requested from the index at once. */
-    private static final int SEQUENCES_MAX = 100_000;
+    static final int SEQUENCES_MAX = 100_000;
     /** Delay before trying again if something is not available. */
-    private static final long RETRY_MILLIS = 50;
+    static final long RETRY_MILLIS = 50;
     /** A watcher is cut after this many consecutive failures, which takes about ten seconds. */
     private static final int FAILURES_MAX = 200;
 
@@ -54,7 +54,7 @@ final class CatchUp {
     }
 
     /** The result of a slice. */
-    private enum Outcome {
+    enum Outcome {
         /** The watcher has received everything that is published. */
         UP_TO_DATE,
         /** There is more to read. */

@@ -323,13 +323,13 @@ final class Dispatcher implements Runnable {
     private void send() {
         int alone = Math.min(SENT_TO_ALONE, marked.size());
         marked.forEach(Watcher::unmark);
-        haveSent(marked.subList(alone, marked.size()));
+        haveSent(senders, marked.subList(alone, marked.size()));
         marked.subList(0, alone).forEach(Watcher::send);
         marked.clear();
     }
 
     /** Lets other threads send the buffered events of watchers. */
-    void haveSent(List<Watcher> many) {
+    static void haveSent(Executor senders, List<Watcher> many) {
         for (int from = 0; from < many.size(); from += SENT_TO_ALONE) {
             List<Watcher> part = List.copyOf(many.subList(from, Math.min(many.size(), from + SENT_TO_ALONE)));
             try {

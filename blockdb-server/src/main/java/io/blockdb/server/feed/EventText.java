@@ -23,9 +23,14 @@ final class EventText {
 
     private EventText() {}
 
-    /** Writes the beginning of an event, up to its data. */
-    static void begin(ByteArrayOutputStream out, String event, EventId id) {
-        out.writeBytes(("event: " + event + "\nid: " + id + "\ndata: ").getBytes(StandardCharsets.US_ASCII));
+    /** Writes the beginning of the event for an entry, up to its data. */
+    static void begin(ByteArrayOutputStream out, EventId id) {
+        out.writeBytes(beginning(id.toString()).bytes());
+    }
+
+    /** The beginning of the event for an entry, up to its data. */
+    static SharedEvent beginning(String id) {
+        return text("event: entry\nid: " + id + "\ndata: ");
     }
 
     /** Writes the end of an event, after its data. */
@@ -35,13 +40,18 @@ final class EventText {
     }
 
     /** The start of every stream, with the position from which it continues. */
-    static SharedEvent opening(EventId id) {
+    static SharedEvent opening(String id) {
         return text(": BlockDB\nretry: " + RETRY_MILLIS + "\nid: " + id + "\n\n");
     }
 
     /** A heartbeat, with the current position if it is known. */
     static SharedEvent heartbeat(@Nullable EventId id) {
-        return text(id == null ? ":\n\n" : ":\nid: " + id + "\n\n");
+        return id == null ? text(":\n\n") : position(id.toString());
+    }
+
+    /** A heartbeat with the current position. */
+    static SharedEvent position(String id) {
+        return text(":\nid: " + id + "\n\n");
     }
 
     /** The last event of a stream that is cut: a problem in the same form as in HTTP responses. */

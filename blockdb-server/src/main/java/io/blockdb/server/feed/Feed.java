@@ -1,9 +1,9 @@
 package io.blockdb.server.feed;
 
-import io.blockdb.base.LedgerId;
-import io.blockdb.db.LedgerFeed;
 import io.blockdb.server.feed.WatchRefusedException.Reason;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,6 +17,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * too slowly, or gets too much at once, falls behind and is fed from the ledger again. A watcher that reads nothing for
  * several seconds is cut, and can continue with the id of the last event it received. So no event is lost, writers
  * never wait for a watcher, and the memory for each watcher is limited. If the database is reopened, all watchers
- * continue where they were.
+ * continue where they were. With shards, the {@link ShardFeeder} does the same for several ledgers.
  *
  * <p>Threading: any thread.
  */
@@ -41,7 +43,6 @@ public final class Feed implements AutoCloseable {
     /** How long closing waits for the watchers to receive their last events. */
     private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private final FeedSource source;
     private final FeedLimits limits;
     private final HeapRoom room;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
@@ -53,35 +54,43 @@ public final class Feed implements AutoCloseable {
     private final ScheduledFuture<?> renewals;
     private final ScheduledThreadPoolExecutor workers;
     private final ScheduledThreadPoolExecutor senders;
-    private final CatchUp catchUp;
-    private final Dispatcher dispatcher;
-    private final Thread thread;
+    private final Feeder feeder;
     private volatile boolean closed;
 
     /** Starts the feed. It must be closed before the database. */
     public Feed(FeedSource source, FeedLimits limits) {
-        this.source = source;
+        this(limits, host -> new LedgerFeeder(source, host));
+    }
+
+    /** Starts the feed of a node, over all its shards if it has some. It must be closed before the node. */
+    public static Feed of(Node node, FeedLimits limits) {
+        NodeShards shards = node.shards();
+        return shards == null
+                ? new Feed(new DatabaseSource(node), limits)
+                : new Feed(limits, host -> new ShardFeeder(new ClusterSources(shards), limits, host));
+    }
+
+    Feed(FeedLimits limits, Function<Feeder.Host, Feeder> feeding) {
         this.limits = limits;
         this.room = new HeapRoom(limits.bytes());
         this.workers = pool("feed-behind-", limits.workers());
         this.senders = pool("feed-send-", limits.workers());
-        this.catchUp = new CatchUp(source, workers, events, this::upToDate, this::cut);
-        this.dispatcher = new Dispatcher(source, senders, events, this::fallen, this::tick);
-        this.thread = new Thread(dispatcher, "feed");
-        thread.setDaemon(true);
-        thread.start();
+        this.feeder = feeding.apply(new Feeder.Host(workers, senders, events, this::fallen, this::cut, this::tick));
         long renewal = limits.renewal().toNanos();
         this.renewals = workers.scheduleWithFixedDelay(this::renew, renewal, renewal, TimeUnit.NANOSECONDS);
     }
 
-    private static ScheduledThreadPoolExecutor pool(String name, int threads) {
+    static ThreadFactory daemons(String name) {
         AtomicInteger number = new AtomicInteger();
-        ThreadFactory factory = task -> {
+        return task -> {
             Thread made = new Thread(task, name + number.incrementAndGet());
             made.setDaemon(true);
             return made;
         };
-        ScheduledThreadPoolExecutor pool = new ScheduledThreadPoolExecutor(threads, factory);
+    }
+
+    static ScheduledThreadPoolExecutor pool(String name, int threads) {
+        ScheduledThreadPoolExecutor pool = new ScheduledThreadPoolExecutor(threads, daemons(name));
         pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         return pool;
     }
@@ -117,12 +126,10 @@ public final class Feed implements AutoCloseable {
      * @throws IOException if the ledger cannot be read; the outlet was not created
      */
     public Watch watch(WatchRequest request, Supplier<Outlet> outlet) throws WatchRefusedException, IOException {
-        LedgerFeed feed = source.now();
-        LedgerId ledger = feed == null ? null : feed.ledgerId();
-        if (closed || feed == null || ledger == null) {
-            throw new WatchRefusedException(Reason.NOT_READY, "the database is not open: try again soon");
+        if (closed) {
+            throw WatchRefusedException.notOpen();
         }
-        EventId start = start(request, feed, ledger);
+        Consumer<Watcher> start = feeder.open(request);
         if (places.incrementAndGet() > limits.watchers()) {
             places.decrementAndGet();
             throw new WatchRefusedException(
@@ -135,71 +142,41 @@ public final class Feed implements AutoCloseable {
             places.decrementAndGet();
             throw e;
         }
-        watcher.toldUpTo(start.next(), start.block());
-        watcher.setKnown(feed);
+        start.accept(watcher);
         watchers.add(watcher);
-        watcher.offer(EventText.opening(start));
         watcher.send();
-        catchUp.feed(watcher);
+        feeder.feed(watcher);
         if (closed) {
             end(watcher);
         }
         return new Watch(watcher);
     }
 
-    private static EventId start(WatchRequest request, LedgerFeed feed, LedgerId ledger)
-            throws WatchRefusedException, IOException {
-        String last = request.lastEventId();
-        if (last != null) {
-            EventId id = EventId.parse(last);
-            if (id == null) {
-                throw new WatchRefusedException(
-                        Reason.MALFORMED,
-                        "Last-Event-ID must be an id as sent by the server; to start at a sequence number, use from=SEQUENCE");
-            }
-            Continuation.check(feed, id);
-            return id;
-        }
-        long entries = feed.entries();
-        if (request.from() > entries) {
-            throw new WatchRefusedException(
-                    Reason.BEYOND_THE_END,
-                    "there is no entry " + request.from() + ": the ledger ends before sequence " + entries
-                            + "; use from=" + entries + " or omit it to watch new entries");
-        }
-        long next = request.from() < 0 ? entries : request.from();
-        return new EventId(ledger, next, next == 0 ? 0 : EventId.shortHash(feed.blockHash(next - 1)));
-    }
-
     private final class Ownership implements Watcher.Owner {
         @Override
         public void sent(Watcher watcher) {
-            catchUp.feed(watcher);
+            feeder.feed(watcher);
         }
 
         @Override
         public void gone(Watcher watcher) {
             if (watchers.remove(watcher)) {
                 places.decrementAndGet();
-                dispatcher.leave(watcher);
+                feeder.leave(watcher);
             }
         }
     }
 
-    private void upToDate(Watcher watcher) {
-        dispatcher.join(watcher);
-    }
-
-    /** Called when the dispatcher has released a watcher. */
+    /** Called when a watcher is no longer up to date. */
     private void fallen(Watcher watcher, boolean overfull) {
         if (!overfull) {
-            catchUp.feed(watcher);
+            feeder.feed(watcher);
             return;
         }
         fellBehind.increment();
         watcher.send();
         if (!watcher.tellWhenSent()) {
-            catchUp.feed(watcher);
+            feeder.feed(watcher);
         }
     }
 
@@ -209,7 +186,7 @@ public final class Feed implements AutoCloseable {
         }
     }
 
-    /** Runs several times a second on the dispatcher's thread. */
+    /** Runs several times a second. */
     private void tick() {
         long now = System.nanoTime();
         int upToDate = 0;
@@ -228,11 +205,11 @@ public final class Feed implements AutoCloseable {
                         "the client has read nothing for " + seconds(limits.stall())
                                 + ": watch again with Last-Event-ID to continue from here");
             } else if (watcher.idleNanos(now) > limits.heartbeat().toNanos()) {
-                watcher.offer(EventText.heartbeat(dispatcher.place(watcher)));
+                feeder.heartbeat(watcher);
                 idle.add(watcher);
             }
         }
-        dispatcher.haveSent(idle);
+        Dispatcher.haveSent(senders, idle);
         live.set(upToDate);
     }
 
@@ -298,20 +275,9 @@ public final class Feed implements AutoCloseable {
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(5));
         }
         watchers.forEach(Watcher::abort);
-        dispatcher.stop();
+        feeder.close();
         renewals.cancel(true);
         workers.shutdownNow();
         senders.shutdownNow();
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

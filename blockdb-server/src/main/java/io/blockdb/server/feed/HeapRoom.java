@@ -28,7 +28,7 @@ final class HeapRoom {
         }
     }
 
-    /** Takes this many bytes even if they are not available. Only for the few bytes that end a stream. */
+    /** Takes this many bytes even if they are not available. Only for a few bytes. */
     void force(int bytes) {
         taken.addAndGet(bytes);
     }

@@ -23,6 +23,11 @@ public interface Rights {
     /** How much the watcher may see of the entries in a table. */
     Extent of(TableName table);
 
+    /** False if {@link #of} never allows values. Then other members need not send them. */
+    default boolean wantsValues() {
+        return true;
+    }
+
     /**
      * Checks the watcher's credentials again. Called every few seconds.
      *

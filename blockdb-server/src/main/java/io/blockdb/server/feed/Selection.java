@@ -15,7 +15,7 @@ public final class Selection {
     private final byte @Nullable [] key;
     private final byte @Nullable [] prefix;
 
-    private Selection(@Nullable TableName table, byte @Nullable [] key, byte @Nullable [] prefix) {
+    Selection(@Nullable TableName table, byte @Nullable [] key, byte @Nullable [] prefix) {
         this.table = table;
         this.key = key;
         this.prefix = prefix;
@@ -46,8 +46,8 @@ public final class Selection {
         return table;
     }
 
-    /** The key; null: there is none. */
-    byte @Nullable [] key() {
+    /** The key, which must not be changed; null: there is none. */
+    public byte @Nullable [] key() {
         return key;
     }
 
@@ -66,11 +66,17 @@ public final class Selection {
         if (only == null) {
             return !leaf.table().isSystem();
         }
-        if (!leaf.isOf(only)) {
-            return false;
-        }
-        int from = leaf.keyOffset();
-        int length = leaf.keyLength();
+        return leaf.isOf(only) && takesKey(array, leaf.keyOffset(), leaf.keyLength());
+    }
+
+    /** Whether an entry is selected. */
+    boolean takes(FeedEntry entry) {
+        return table == null
+                ? !entry.table().isSystem()
+                : table.equals(entry.table()) && takesKey(entry.key(), 0, entry.key().length);
+    }
+
+    private boolean takesKey(byte[] array, int from, int length) {
         byte[] exact = key;
         if (exact != null) {
             return Arrays.equals(exact, 0, exact.length, array, from, from + length);

@@ -39,7 +39,7 @@ final class SharedEvent {
 
     /**
      * Counts another queue that holds the event, even if there is not enough memory. Only for the few bytes that end a
-     * stream.
+     * stream or begin an event.
      */
     synchronized void holdAnyway(HeapRoom room) {
         room.force(cost());

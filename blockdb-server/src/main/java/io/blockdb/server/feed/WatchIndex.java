@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,17 @@ final class WatchIndex {
     /** The watchers of all tables except BlockDB's own. */
     Set<Watcher> ofAllTables() {
         return ofAllTables;
+    }
+
+    /** Passes each watcher of an entry to {@code found}. */
+    void match(FeedEntry entry, Consumer<Watcher> found) {
+        TableWatchers watchers = tables.get(entry.table());
+        if (watchers != null) {
+            watchers.match(entry.key(), 0, entry.key().length, found);
+        }
+        if (!entry.table().isSystem()) {
+            ofAllTables.forEach(found);
+        }
     }
 
     /** All watchers, in a new list. */

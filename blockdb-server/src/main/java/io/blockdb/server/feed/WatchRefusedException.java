@@ -27,6 +27,23 @@ public final class WatchRefusedException extends Exception {
         this.reason = reason;
     }
 
+    static WatchRefusedException notOpen() {
+        return new WatchRefusedException(Reason.NOT_READY, "the database is not open: try again soon");
+    }
+
+    static WatchRefusedException malformedId() {
+        return new WatchRefusedException(
+                Reason.MALFORMED,
+                "Last-Event-ID must be an id as sent by the server; to start at a sequence number, use from=SEQUENCE");
+    }
+
+    static WatchRefusedException noEntry(long from, long entries) {
+        return new WatchRefusedException(
+                Reason.BEYOND_THE_END,
+                "there is no entry " + from + ": the ledger ends before sequence " + entries + "; use from=" + entries
+                        + " or omit it to watch new entries");
+    }
+
     /** The reason, for programs. */
     public Reason reason() {
         return reason;

@@ -12,10 +12,25 @@ import org.jspecify.annotations.Nullable;
  *     from now on
  * @param lastEventId id of the last event received before a disconnect; the watch continues after it. Null: none. It
  *     overrides {@code from}
+ * @param shard the only shard to watch, or {@link #ALL_SHARDS}
  */
 public record WatchRequest(
         Selection selection,
         Rights rights,
         boolean base64,
         long from,
-        @Nullable String lastEventId) {}
+        @Nullable String lastEventId,
+        int shard) {
+    /** Watches every ledger that the server or its cluster has. */
+    public static final int ALL_SHARDS = -1;
+
+    /** A watch of every ledger. */
+    public WatchRequest(Selection selection, Rights rights, boolean base64, long from, @Nullable String lastEventId) {
+        this(selection, rights, base64, from, lastEventId, ALL_SHARDS);
+    }
+
+    /** The same watch of one shard. */
+    public WatchRequest inShard(int only) {
+        return new WatchRequest(selection, rights, base64, from, lastEventId, only);
+    }
+}

@@ -45,7 +45,7 @@ final class Watcher implements Outlet.Written {
     /** The feed that this position was last checked against. */
     private @Nullable LedgerFeed known;
 
-    private boolean live;
+    private volatile boolean live;
     private boolean dirty;
     private int failures;
 
@@ -167,18 +167,28 @@ final class Watcher implements Outlet.Written {
     }
 
     /** Adds an event to the buffer without sending it. Returns false if the buffer is full. */
-    synchronized boolean offer(SharedEvent event) {
+    boolean offer(SharedEvent event) {
+        return offer(null, event);
+    }
+
+    /** As {@link #offer(SharedEvent)}, for an event that may begin with a few bytes for this watcher alone. */
+    synchronized boolean offer(@Nullable SharedEvent beginning, SharedEvent event) {
+        int length = event.length() + (beginning == null ? 0 : beginning.length());
         if (ending || over) {
             return true;
         }
-        if (waiting > 0 && waiting + event.length() > bytesMax) {
+        if (waiting > 0 && waiting + length > bytesMax) {
             return false;
         }
         if (!event.hold(room)) {
             return false;
         }
+        if (beginning != null) {
+            beginning.holdAnyway(room);
+            queue.add(beginning);
+        }
         queue.add(event);
-        waiting += event.length();
+        waiting += length;
         return true;
     }
 

@@ -1,12 +1,14 @@
 package io.blockdb.server.http;
 
 import io.blockdb.base.TableName;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.Rights;
 import io.blockdb.server.feed.Selection;
 import io.blockdb.server.feed.WatchRefusedException;
 import io.blockdb.server.feed.WatchRequest;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.RequestFacts;
@@ -31,6 +33,7 @@ public final class WatchResource {
 
     private final Feed feed;
     private final Node node;
+    private final @Nullable NodeShards shards;
     private final Gate gate;
 
     /**
@@ -39,6 +42,7 @@ public final class WatchResource {
     public WatchResource(Feed feed, Node node, Gate gate) {
         this.feed = feed;
         this.node = node;
+        this.shards = node.shards();
         this.gate = gate;
     }
 
@@ -60,7 +64,7 @@ public final class WatchResource {
     }
 
     private void watch(Context ctx) throws IOException {
-        Ledgers.asked(ctx, node);
+        checkLedger(ctx);
         Selection selection = selection(ctx);
         long from = Asked.number(ctx, "from", 0, Long.MAX_VALUE, -1);
         answer(ctx, selection, Asked.truth(ctx, "values"), from);
@@ -68,18 +72,50 @@ public final class WatchResource {
 
     /** The new values of the key that the path names. */
     private void subscribe(Context ctx) throws IOException {
-        Ledgers.asked(ctx, node);
+        checkLedger(ctx);
         Selection selection = Selection.ofKey(TableRoutes.table(ctx), Asked.key(ctx, Asked.encoding(ctx)));
         answer(ctx, selection, true, -1);
     }
 
-    private void answer(Context ctx, Selection selection, boolean values, long from) {
-        WatchRequest request = new WatchRequest(
+    private void checkLedger(Context ctx) throws IOException {
+        if (shards == null) {
+            Ledgers.asked(ctx, node);
+        }
+    }
+
+    /** Restricts a watch to one shard if its key, its table or {@code ledger} belongs to one. */
+    private static WatchRequest narrowed(Context ctx, WatchRequest request, NodeShards shards) throws IOException {
+        int named = Ledgers.shard(ctx, shards);
+        boolean namesLedger = ctx.queryParam("ledger") != null;
+        TableName table = request.selection().table();
+        byte[] key = request.selection().key();
+        if (table != null && !table.isSystem() && key != null) {
+            ShardLayout layout = shards.all().layout();
+            int shard = layout.shardOf(table, key);
+            if (namesLedger && named != shard) {
+                throw Problem.invalid("the key belongs to ledger " + layout.ledger(shard) + ", not to "
+                        + layout.ledger(named) + ": omit ledger");
+            }
+            return request.inShard(shard);
+        }
+        if (namesLedger || (table != null && table.isSystem())) {
+            return request.inShard(named);
+        }
+        if (request.from() > 0 && request.lastEventId() == null) {
+            throw Problem.invalid("from=" + request.from() + " needs one ledger, because each of the " + shards.count()
+                    + " shards has its own sequence numbers: name a ledger or a key, or start from 0");
+        }
+        return request;
+    }
+
+    private void answer(Context ctx, Selection selection, boolean values, long from) throws IOException {
+        WatchRequest asked = new WatchRequest(
                 selection,
                 rights(ctx, selection, values),
                 Asked.encoding(ctx) == ByteText.BASE64,
                 from,
                 lastEventId(ctx));
+        WatchRequest request = shards == null ? asked : narrowed(ctx, asked, shards);
         if (ctx.method().equals(HandlerType.HEAD)) {
             EventStream.headers(ctx);
             return;
@@ -165,6 +201,11 @@ public final class WatchResource {
                 return values ? Extent.WITH_VALUE : Extent.WITHOUT_VALUE;
             }
             return now.mayAudit() ? Extent.WITHOUT_VALUE : Extent.NOTHING;
+        }
+
+        @Override
+        public boolean wantsValues() {
+            return values;
         }
 
         @Override

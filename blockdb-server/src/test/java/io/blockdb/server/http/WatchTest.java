@@ -6,13 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.server.node.UnavailableException;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,54 +39,8 @@ class WatchTest {
         server.close();
     }
 
-    /** The client's side of a stream. */
-    private final class Stream implements AutoCloseable {
-        private final HttpURLConnection connection;
-        private final BufferedReader lines;
-        private @Nullable String lastId;
-
-        Stream(String query, @Nullable String resume) throws IOException {
-            connection = (HttpURLConnection) URI.create("http://127.0.0.1:" + server.port() + "/api/v1/watch" + query)
-                    .toURL()
-                    .openConnection();
-            connection.setReadTimeout(60_000);
-            connection.setRequestProperty("Accept", "text/event-stream");
-            if (resume != null) {
-                connection.setRequestProperty("Last-Event-ID", resume);
-            }
-            assertEquals(200, connection.getResponseCode());
-            assertEquals(
-                    "text/event-stream;charset=utf-8",
-                    connection.getContentType().replace(" ", ""));
-            lines = new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.UTF_8));
-            while (lastId == null) {
-                line();
-            }
-        }
-
-        private @Nullable String line() throws IOException {
-            String line = lines.readLine();
-            if (line != null && line.startsWith("id: ")) {
-                lastId = line.substring(4);
-            }
-            return line;
-        }
-
-        /** The data of the next event; null at the end. */
-        @Nullable
-        String next() throws IOException {
-            for (String line; (line = line()) != null; ) {
-                if (line.startsWith("data: ")) {
-                    return line.substring(6);
-                }
-            }
-            return null;
-        }
-
-        @Override
-        public void close() {
-            connection.disconnect();
-        }
+    private WatchStream stream(String query, @Nullable String resume) throws IOException {
+        return new WatchStream(server, "/api/v1/watch" + query, resume);
     }
 
     private void put(String key, String value) throws IOException {
@@ -104,10 +54,10 @@ class WatchTest {
 
     @Test
     void watchesAKeyAPrefixAndATable() throws IOException {
-        try (Stream key = new Stream("?key=a%2Fb&values=true", null);
-                Stream prefix = new Stream("?prefix=a%2F", null);
-                Stream table = new Stream("", null);
-                Stream all = new Stream("?table=*&encoding=base64&values=true", null)) {
+        try (WatchStream key = stream("?key=a%2Fb&values=true", null);
+                WatchStream prefix = stream("?prefix=a%2F", null);
+                WatchStream table = stream("", null);
+                WatchStream all = stream("?table=*&encoding=base64&values=true", null)) {
             put("x", "0");
             put("a/b", "1");
             put("a/c", "2");
@@ -132,7 +82,7 @@ class WatchTest {
         List<String> seen = new ArrayList<>();
         String id = null;
         for (int round = 0; round < 5; round++) {
-            try (Stream stream = new Stream(id == null ? "?from=0" : "", id)) {
+            try (WatchStream stream = stream(id == null ? "?from=0" : "", id)) {
                 put("live" + round, "v");
                 seen.add(field(stream.next(), "key"));
                 if (round > 0) {
@@ -169,12 +119,12 @@ class WatchTest {
     void aStreamIsNotARequestInFlight() throws IOException {
         server.close();
         server = new RunningServer(directory.resolve("few"), Map.of("limits.requests_in_flight", "2"));
-        List<Stream> streams = new ArrayList<>();
+        List<WatchStream> streams = new ArrayList<>();
         for (int i = 0; i < 10; i++) {
-            streams.add(new Stream("", null));
+            streams.add(stream("", null));
         }
         put("a", "1");
-        for (Stream stream : streams) {
+        for (WatchStream stream : streams) {
             assertEquals("a", field(stream.next(), "key"));
             stream.close();
         }
@@ -182,7 +132,7 @@ class WatchTest {
 
     @Test
     void endsWithAnEventWhenTheServerStops() throws IOException {
-        try (Stream stream = new Stream("", null)) {
+        try (WatchStream stream = stream("", null)) {
             server.close();
             assertEquals("NotReady", field(stream.next(), "error"));
             assertNull(stream.next());
@@ -194,7 +144,7 @@ class WatchTest {
     void requestOverTheLimitGetsRetryAfter() throws IOException {
         server.close();
         server = new RunningServer(directory.resolve("few"), Map.of("limits.watchers", "1"));
-        try (Stream only = new Stream("", null)) {
+        try (WatchStream only = stream("", null)) {
             Answer refused = server.get("/api/v1/watch");
             refused(429, "RateLimited", refused);
             assertEquals("5", refused.header("Retry-After"));
@@ -231,7 +181,7 @@ class WatchTest {
         for (int i = 0; i < 3; i++) {
             refused(409, "Conflict", server.get("/api/v1/watch?from=99"));
         }
-        try (Stream only = new Stream("", null)) {
+        try (WatchStream only = stream("", null)) {
             Answer refused = server.get("/api/v1/watch");
             refused(429, "RateLimited", refused);
             assertTrue(refused.field("message").contains("limits.watchers_per_address"), refused::toString);

@@ -1,0 +1,88 @@
+package io.blockdb.server.feed;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.db.LedgerFeed;
+import java.io.IOException;
+import java.util.function.Consumer;
+
+/** Feeds the watchers of a server with one ledger, through {@link CatchUp} and the {@link Dispatcher}. */
+final class LedgerFeeder implements Feeder {
+    private final FeedSource source;
+    private final CatchUp catchUp;
+    private final Dispatcher dispatcher;
+    private final Thread thread;
+
+    LedgerFeeder(FeedSource source, Host host) {
+        this.source = source;
+        this.dispatcher = new Dispatcher(source, host.senders(), host.events(), host.behind(), host.tick());
+        this.catchUp = new CatchUp(source, host.workers(), host.events(), dispatcher::join, host.cutter());
+        this.thread = new Thread(dispatcher, "feed");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    @Override
+    public Consumer<Watcher> open(WatchRequest request) throws WatchRefusedException, IOException {
+        LedgerFeed feed = source.now();
+        LedgerId ledger = feed == null ? null : feed.ledgerId();
+        if (feed == null || ledger == null) {
+            throw WatchRefusedException.notOpen();
+        }
+        EventId start = start(request, feed, ledger);
+        return watcher -> {
+            watcher.toldUpTo(start.next(), start.block());
+            watcher.setKnown(feed);
+            watcher.offer(EventText.opening(start.toString()));
+        };
+    }
+
+    private static EventId start(WatchRequest request, LedgerFeed feed, LedgerId ledger)
+            throws WatchRefusedException, IOException {
+        String last = request.lastEventId();
+        if (last != null) {
+            EventId id = EventId.parse(last);
+            if (id == null) {
+                throw WatchRefusedException.malformedId();
+            }
+            Continuation.check(feed, id);
+            return id;
+        }
+        long entries = feed.entries();
+        if (request.from() > entries) {
+            throw WatchRefusedException.noEntry(request.from(), entries);
+        }
+        Position start = Position.before(feed, request.from() < 0 ? entries : request.from());
+        return new EventId(ledger, start.next(), start.block());
+    }
+
+    @Override
+    public void feed(Watcher watcher) {
+        catchUp.feed(watcher);
+    }
+
+    @Override
+    public void heartbeat(Watcher watcher) {
+        watcher.offer(EventText.heartbeat(dispatcher.place(watcher)));
+    }
+
+    @Override
+    public void leave(Watcher watcher) {
+        dispatcher.leave(watcher);
+    }
+
+    @Override
+    public void close() {
+        dispatcher.stop();
+        boolean interrupted = false;
+        while (thread.isAlive()) {
+            try {
+                thread.join();
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

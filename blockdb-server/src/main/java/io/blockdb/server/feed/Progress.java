@@ -1,0 +1,160 @@
+package io.blockdb.server.feed;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.server.feed.WatchRefusedException.Reason;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The position of a watcher in each ledger that it watches.
+ *
+ * <p>Its event id has the three parts of an {@link EventId}: the XOR of the ledgers' ids, their sequence numbers with dots
+ * between them, and the XOR of the hashes of their blocks. So a ledger adds only a few characters, and the id says nothing
+ * about members.
+ *
+ * <p>Threading: only the current feeder of the watcher.
+ */
+final class Progress {
+    private static final Pattern ID =
+            Pattern.compile("([0-9a-f]{32})-([0-9a-f]{1,15}(?:\\.[0-9a-f]{1,15}){0,63})-[0-9a-f]{16}");
+    private static final int HEX = 16;
+
+    private final List<Lane> lanes;
+    private final String ledgers;
+
+    /** The position in one ledger. */
+    static final class Lane {
+        final int shard;
+        final LedgerId ledger;
+        /** The end of the ledger when the watch began. */
+        final Position began;
+
+        private Position position;
+
+        Lane(int shard, LedgerId ledger, ShardSource.Start start) {
+            this.shard = shard;
+            this.ledger = ledger;
+            this.began = start.end();
+            this.position = start.position();
+        }
+
+        Position position() {
+            return position;
+        }
+
+        /** Moves to a position, unless the lane is past it. */
+        void advance(Position to) {
+            if (to.next() > position.next()) {
+                position = to;
+            }
+        }
+    }
+
+    /** @param lanes of one shard, or of all in their order */
+    Progress(List<Lane> lanes) {
+        this.lanes = lanes;
+        this.ledgers = combined(lanes.stream().map(lane -> lane.ledger).toList());
+    }
+
+    private static String combined(List<LedgerId> ledgers) {
+        byte[] all = new byte[LedgerId.LENGTH];
+        for (LedgerId ledger : ledgers) {
+            byte[] one = ledger.toBytes();
+            for (int i = 0; i < all.length; i++) {
+                all[i] ^= one[i];
+            }
+        }
+        return HexFormat.of().formatHex(all);
+    }
+
+    /** For each watched ledger, the first entry that a request wants. {@link Long#MAX_VALUE} means new entries only. */
+    static List<Long> wanted(WatchRequest request, List<LedgerId> ledgers) throws WatchRefusedException {
+        if (request.lastEventId() == null) {
+            return Collections.nCopies(ledgers.size(), request.from() < 0 ? Long.MAX_VALUE : request.from());
+        }
+        Matcher id = ID.matcher(request.lastEventId());
+        if (!id.matches()) {
+            throw WatchRefusedException.malformedId();
+        }
+        List<Long> sequences = Arrays.stream(id.group(2).split("\\.", -1))
+                .map(hex -> Long.parseLong(hex, HEX))
+                .toList();
+        if (sequences.size() != ledgers.size() || !id.group(1).equals(combined(ledgers))) {
+            throw new WatchRefusedException(
+                    Reason.OTHER_LEDGER,
+                    "the event id belongs to other ledgers than those of this watch: use the same cluster, key and ledger"
+                            + " as before, or start a new watch, without Last-Event-ID");
+        }
+        return sequences;
+    }
+
+    /** As {@link Continuation#check}: refuses a request unless this is where it has {@link #wanted} to start. */
+    void check(WatchRequest request, List<Long> wanted) throws WatchRefusedException {
+        String last = request.lastEventId();
+        for (int i = 0; i < lanes.size(); i++) {
+            Lane lane = lanes.get(i);
+            if (last == null && request.from() > lane.began.next()) {
+                throw WatchRefusedException.noEntry(request.from(), lane.began.next());
+            }
+            if (last != null && wanted.get(i) > lane.began.next()) {
+                throw new WatchRefusedException(
+                        Reason.BEYOND_THE_END,
+                        "the event id says that entries up to sequence " + (wanted.get(i) - 1)
+                                + " were sent, but ledger "
+                                + lane.ledger + " ends before sequence " + lane.began.next()
+                                + ": it was restored from an older copy. Start a new watch to continue with what it has");
+            }
+        }
+        if (last != null && !last.equals(id())) {
+            throw new WatchRefusedException(
+                    Reason.OTHER_HISTORY,
+                    "the last entries that were sent are in other blocks now: the cluster was restored from an older copy"
+                            + " and then continued differently."
+                            + " Compare checkpoints, and start a new watch to continue with what it has");
+        }
+    }
+
+    List<Lane> lanes() {
+        return lanes;
+    }
+
+    String id() {
+        StringBuilder id = new StringBuilder(ledgers);
+        char separator = '-';
+        long blocks = 0;
+        for (Lane lane : lanes) {
+            id.append(separator).append(Long.toHexString(lane.position.next()));
+            separator = '.';
+            blocks ^= lane.position.block();
+        }
+        return id.append('-').append(HexFormat.of().toHexDigits(blocks)).toString();
+    }
+
+    /**
+     * Hands an entry to the watcher, unless it has had it or may not see it.
+     *
+     * @param handed counts the event
+     * @return false if the watcher's buffer is full; its position is unchanged then
+     */
+    boolean hand(Watcher watcher, ShardEvent event, LongAdder handed) {
+        Lane lane = lanes.get(event.shard - lanes.get(0).shard);
+        Position before = lane.position;
+        lane.advance(event.entry.after());
+        Rights.Extent extent = watcher.rights().of(event.entry.table());
+        if (event.entry.sequence() < before.next() || extent == Rights.Extent.NOTHING) {
+            return true;
+        }
+        SharedEvent data = event.data(lane.ledger, extent == Rights.Extent.WITH_VALUE, watcher.base64());
+        if (!watcher.offer(EventText.beginning(id()), data)) {
+            lane.position = before;
+            return false;
+        }
+        handed.increment();
+        return true;
+    }
+}

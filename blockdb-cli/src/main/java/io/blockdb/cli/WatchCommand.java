@@ -25,6 +25,7 @@ import picocli.CommandLine.Parameters;
             "Without KEY or --prefix the whole table is watched. --from starts with earlier entries. If the",
             "connection breaks, the command reconnects, and no entry is lost or repeated. Each entry is written",
             "at once; in a pipe or a file it is a line of JSON.",
+            "With shards each entry names its ledger, and --from other than 0 needs KEY or --ledger.",
             "",
             "Examples:",
             "  blockdb-cli --url http://127.0.0.1:8080 watch invoice-17 --values",
@@ -59,6 +60,9 @@ final class WatchCommand extends BaseCommand {
             description = "Begin with the entry of this sequence number; default: the next one written.")
     private @Nullable Long from;
 
+    @Option(names = "--ledger", paramLabel = "ID", description = "Only this ledger of a cluster with shards.")
+    private @Nullable String ledger;
+
     @Option(names = "--values", description = "Print values too.")
     private boolean values;
 
@@ -76,13 +80,38 @@ final class WatchCommand extends BaseCommand {
         Watching.Asked asked = asked();
         try (Watching watching = RemoteSource.required(root(), "watch")
                         .watch(asked, session().cancellation()::pause);
-                Rows rows = rows(format)) {
+                Printer printer = new Printer(format)) {
             for (long told = 0; count == null || told < count; told++) {
-                rows.add(cells(watching.next(messages()::note)));
-                out().flush();
+                printer.print(watching.next(messages()::note));
             }
         }
         return ExitCode.DONE;
+    }
+
+    /** The first entry decides whether there is a column for the ledger. */
+    private final class Printer implements AutoCloseable {
+        private final OutputFormat format;
+        private @Nullable Rows rows;
+        private boolean ledgers;
+
+        Printer(OutputFormat format) {
+            this.format = format;
+        }
+
+        void print(Watching.Entry entry) throws IOException {
+            if (rows == null) {
+                ledgers = entry.ledger() != null;
+                rows = rows(format, ledgers);
+            }
+            rows.add(cells(entry, ledgers));
+            out().flush();
+        }
+
+        /** CSV has its first line also without entries. */
+        @Override
+        public void close() throws IOException {
+            (rows == null ? rows(format, false) : rows).close();
+        }
     }
 
     private Watching.Asked asked() {
@@ -109,11 +138,12 @@ final class WatchCommand extends BaseCommand {
                 key == null ? null : Limits.key(written.decode("KEY", key)),
                 prefix == null ? null : written.decode("--prefix", prefix),
                 from,
-                values);
+                values,
+                ledger);
     }
 
     /** Rows that are written as soon as they are added. */
-    private Rows rows(OutputFormat format) {
+    private Rows rows(OutputFormat format, boolean ledgers) {
         List<Column> columns = new ArrayList<>();
         columns.add(Column.number("sequence_number", "SEQUENCE"));
         columns.add(Column.time("timestamp", "TIME"));
@@ -126,6 +156,9 @@ final class WatchCommand extends BaseCommand {
         if (values) {
             columns.add(Column.bytes("value", "VALUE"));
         }
+        if (ledgers) {
+            columns.add(Column.text("ledger_id", "LEDGER"));
+        }
         switch (format) {
             case TABLE:
                 return new FixedRows(out(), columns);
@@ -136,7 +169,7 @@ final class WatchCommand extends BaseCommand {
         }
     }
 
-    private @Nullable Object[] cells(Watching.Entry entry) {
+    private @Nullable Object[] cells(Watching.Entry entry, boolean ledgers) {
         List<@Nullable Object> cells = new ArrayList<>();
         cells.add(entry.sequence());
         cells.add(entry.timestamp());
@@ -148,6 +181,9 @@ final class WatchCommand extends BaseCommand {
         cells.add(entry.author().isEmpty() ? null : entry.author());
         if (values) {
             cells.add(entry.value());
+        }
+        if (ledgers) {
+            cells.add(entry.ledger());
         }
         return cells.toArray();
     }

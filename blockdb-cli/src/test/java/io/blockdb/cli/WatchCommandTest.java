@@ -51,6 +51,10 @@ class WatchCommandTest {
                 + "\"value\":\"AP8=\",\"timestamp\":1700000000000000,\"author\":\"anna\"}\n\n";
     }
 
+    private static String entry(String ledger, int sequence) {
+        return entry(sequence).replace("}", ",\"ledger_id\":\"" + ledger + "\"}");
+    }
+
     /** Answers with events, and then closes the connection. */
     private void events(String text) {
         scripted.then(exchange -> {
@@ -79,6 +83,24 @@ class WatchCommandTest {
                         + "\"key\":\"a2V5\",\"height\":2,\"expires_at\":null,\"author\":\"anna\","
                         + "\"value\":\"AP8=\",\"encoding\":\"base64\"}\n",
                 line);
+    }
+
+    @Test
+    void showsAndSelectsLedgers() {
+        events(OPENING + entry("aa", 7));
+        events(entry("bb", 2));
+        List<String> lines = cli.run("watch", "--count", "2").out().lines().toList();
+        assertTrue(lines.get(0).endsWith("\"ledger_id\":\"aa\"}"), lines::toString);
+        assertTrue(lines.get(1).endsWith("\"ledger_id\":\"bb\"}"), lines::toString);
+        assertEquals("here-8", scripted.last().header("Last-event-id"));
+
+        events(entry("bb", 2));
+        String table = cli.run("watch", "--ledger", "bb", "--count", "1", "--output", "table")
+                .done();
+        assertTrue(table.matches(".* LEDGER\n.* bb\n"), table);
+        assertEquals(
+                "GET /api/v1/watch?table=default&ledger=bb&encoding=base64",
+                scripted.last().toString());
     }
 
     @Test

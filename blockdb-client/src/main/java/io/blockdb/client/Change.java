@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param height height of its block
  * @param timestamp the block's time, in microseconds since the Unix epoch
  * @param author who wrote it; empty if unknown
+ * @param ledgerId its ledger in hex if the cluster has shards, otherwise null
  */
 public record Change(
         String eventId,
@@ -25,7 +26,21 @@ public record Change(
         long sequence,
         long height,
         long timestamp,
-        String author) {
+        String author,
+        @Nullable String ledgerId) {
+    /** An entry of a server with one ledger. */
+    public Change(
+            String eventId,
+            Key key,
+            boolean deletion,
+            byte @Nullable [] value,
+            long sequence,
+            long height,
+            long timestamp,
+            String author) {
+        this(eventId, key, deletion, value, sequence, height, timestamp, author, null);
+    }
+
     static Change of(ServerEvent event) {
         Json json = Json.parse(StrictText.utf8(event.data()), "the event");
         String author = json.textOrNull("author");
@@ -37,6 +52,7 @@ public record Change(
                 json.number("sequence_number"),
                 json.number("height"),
                 json.number("timestamp"),
-                author == null ? "" : author);
+                author == null ? "" : author,
+                json.textOrNull("ledger_id"));
     }
 }

@@ -8,6 +8,8 @@ import java.net.http.HttpResponse.BodySubscribers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Delivers the entries of the ledger as they are written, from any sequence number on, in order and each once. A lost
  * connection is replaced, with another server if there are several, and resumes after the last delivered entry, without
  * gaps or duplicates. While the program does not ask for the next entry, little is read, and the server may close the
- * connection. The next call then reconnects in the same way.
+ * connection. The next call then reconnects in the same way. With shards, each ledger keeps its own order.
  *
  * <pre>{@code
  * try (Watch watch = client.watch(WatchRequest.of("orders").from(0))) {
@@ -43,8 +45,10 @@ public final class Watch implements AutoCloseable {
     private final int eventLengthMax;
     private final Backoff backoff;
     private final Consumer<Watch> whenClosed;
+    /** The last delivered sequence number, by {@link Change#ledgerId}. */
+    private final Map<@Nullable String, Long> lastSequences = new HashMap<>();
+
     private @Nullable String lastEventId;
-    private long lastSequence = -1;
     private long lastHeard;
     private volatile @Nullable EventStream stream;
     private volatile @Nullable CompletableFuture<Boolean> pausing;
@@ -147,8 +151,8 @@ public final class Watch implements AutoCloseable {
                     lastEventId = event.id();
                 }
                 // A server that resumes too early repeats some entries.
-                if (change.sequence() > lastSequence) {
-                    lastSequence = change.sequence();
+                if (change.sequence() > lastSequences.getOrDefault(change.ledgerId(), -1L)) {
+                    lastSequences.put(change.ledgerId(), change.sequence());
                     return change;
                 }
             }

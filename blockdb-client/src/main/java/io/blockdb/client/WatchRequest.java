@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     {@code from}
  * @param values whether to deliver the values
  * @param silenceMax after how long without any data, even a heartbeat, the client reconnects
+ * @param ledgerId the only ledger, in hex; null for all shards
  */
 public record WatchRequest(
         String table,
@@ -24,7 +25,8 @@ public record WatchRequest(
         @Nullable Long from,
         @Nullable String lastEventId,
         boolean values,
-        Duration silenceMax) {
+        Duration silenceMax,
+        @Nullable String ledgerId) {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(45);
 
     /** @throws IllegalArgumentException if the table's name exceeds a limit, or key and prefix are both given */
@@ -36,6 +38,18 @@ public record WatchRequest(
         if (silenceMax.isNegative() || silenceMax.isZero()) {
             throw new IllegalArgumentException("the longest silence must be positive, but is " + silenceMax);
         }
+    }
+
+    /** A request that names no ledger. */
+    public WatchRequest(
+            String table,
+            byte @Nullable [] key,
+            byte @Nullable [] prefix,
+            @Nullable Long from,
+            @Nullable String lastEventId,
+            boolean values,
+            Duration silenceMax) {
+        this(table, key, prefix, from, lastEventId, values, silenceMax, null);
     }
 
     /** All keys of a table, from now on, with their values. */
@@ -50,27 +64,35 @@ public record WatchRequest(
 
     /** Only keys that begin with the UTF-8 of a text. */
     public WatchRequest withPrefix(String text) {
-        return new WatchRequest(table, key, StrictText.utf8(text), from, lastEventId, values, silenceMax);
+        return new WatchRequest(table, key, StrictText.utf8(text), from, lastEventId, values, silenceMax, ledgerId);
     }
 
-    /** Starts at a sequence number, inclusive. 0 is the beginning of the ledger. */
+    /** Only the shard with this {@link Change#ledgerId}. */
+    public WatchRequest inLedger(String id) {
+        return new WatchRequest(table, key, prefix, from, lastEventId, values, silenceMax, id);
+    }
+
+    /**
+     * Starts at a sequence number, inclusive. 0 is the beginning of the ledger. With shards, another number needs a key
+     * or {@link #inLedger}.
+     */
     public WatchRequest from(long sequence) {
-        return new WatchRequest(table, key, prefix, sequence, lastEventId, values, silenceMax);
+        return new WatchRequest(table, key, prefix, sequence, lastEventId, values, silenceMax, ledgerId);
     }
 
     /** Resumes after the event with this id. */
     public WatchRequest after(String eventId) {
-        return new WatchRequest(table, key, prefix, from, eventId, values, silenceMax);
+        return new WatchRequest(table, key, prefix, from, eventId, values, silenceMax, ledgerId);
     }
 
     /** Leaves out the values. */
     public WatchRequest withoutValues() {
-        return new WatchRequest(table, key, prefix, from, lastEventId, false, silenceMax);
+        return new WatchRequest(table, key, prefix, from, lastEventId, false, silenceMax, ledgerId);
     }
 
     /** Sets the longest silence. It must exceed the server's heartbeat interval of 15 seconds. */
     public WatchRequest silenceMax(Duration longest) {
-        return new WatchRequest(table, key, prefix, from, lastEventId, values, longest);
+        return new WatchRequest(table, key, prefix, from, lastEventId, values, longest, ledgerId);
     }
 
     String path() {
@@ -78,6 +100,7 @@ public record WatchRequest(
                 .with("table", table)
                 .withBytes("key", key)
                 .withBytes("prefix", prefix)
+                .with("ledger", ledgerId)
                 .with("from", from)
                 .withFlag("values", values)
                 .with("encoding", "base64")

@@ -95,6 +95,10 @@ class WatchTest {
                 + "\"timestamp\":9,\"author\":\"me\"}\n\n";
     }
 
+    private static String entry(String ledger, int sequence) {
+        return entry(sequence).replace("}", ",\"ledger_id\":\"" + ledger + "\"}");
+    }
+
     private static String error(int status, String name) {
         return "event: error\ndata: {\"status\":" + status + ",\"error\":\"" + name + "\",\"message\":\"told so\"}\n\n";
     }
@@ -105,6 +109,26 @@ class WatchTest {
             sequences[i] = watch.next().sequence();
         }
         return sequences;
+    }
+
+    @Test
+    void eachLedgerHasItsOwnSequenceNumbers() throws Exception {
+        script.add(events(entry("a", 7), entry("b", 2)));
+        script.add(events(entry("b", 2), entry("b", 7), entry("a", 8)));
+        try (Watch watch = client.watch(WatchRequest.of("t"))) {
+            for (String expected : List.of("a7", "b2", "b7", "a8")) {
+                Change change = watch.next();
+                assertEquals(expected, change.ledgerId() + change.sequence());
+            }
+        }
+        assertEquals("/api/v1/watch?table=t&values=true&encoding=base64 e2", asked.get(1));
+    }
+
+    @Test
+    void asksForOneLedger() {
+        assertEquals(
+                "/api/v1/watch?table=t&ledger=b&from=3&encoding=base64",
+                WatchRequest.of("t").inLedger("b").from(3).withoutValues().path());
     }
 
     @Test

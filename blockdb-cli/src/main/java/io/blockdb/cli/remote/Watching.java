@@ -46,13 +46,15 @@ public final class Watching implements Closeable {
      * @param prefix what keys begin with, or null
      * @param from sequence of the first entry, or null to begin now
      * @param values whether to include values
+     * @param ledger the only ledger, or null for all shards
      */
     public record Asked(
             String table,
             byte @Nullable [] key,
             byte @Nullable [] prefix,
             @Nullable Long from,
-            boolean values) {
+            boolean values,
+            @Nullable String ledger) {
         @Override
         public boolean equals(@Nullable Object other) {
             return this == other;
@@ -81,6 +83,7 @@ public final class Watching implements Closeable {
      * @param value its value, or null if it has none, was erased or was not requested
      * @param expiresAt when it expires, in microseconds since the Unix epoch; 0 for never
      * @param author who wrote it; empty if that is not recorded
+     * @param ledger its ledger if the cluster has shards, otherwise null
      */
     public record Entry(
             long sequence,
@@ -91,7 +94,8 @@ public final class Watching implements Closeable {
             String kind,
             byte @Nullable [] value,
             long expiresAt,
-            String author) {
+            String author,
+            @Nullable String ledger) {
         @Override
         public boolean equals(@Nullable Object other) {
             return this == other;
@@ -228,6 +232,7 @@ public final class Watching implements Closeable {
                 .with("table", asked.table())
                 .with("key", asked.key())
                 .with("prefix", asked.prefix())
+                .with("ledger", asked.ledger())
                 .with("from", lastId == null ? asked.from() : null)
                 .with("values", asked.values() ? "true" : null)
                 .with("encoding", "base64")
@@ -259,7 +264,8 @@ public final class Watching implements Closeable {
                     fields.text("kind"),
                     fields.bytesOrNull("value"),
                     fields.number("expires_at", 0),
-                    fields.has("author") ? fields.text("author") : "");
+                    fields.has("author") ? fields.text("author") : "",
+                    fields.has("ledger_id") ? fields.text("ledger_id") : null);
         } else if (event.type().equals("error")) {
             Fields fields = fields(event);
             String message = fields.text("message");

@@ -26,7 +26,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} knows no leader of its cluster"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} knows no leader of its cluster"
           description: "A majority of the members must be up and reach each other. Until then there are no writes and no current reads."
 
       - alert: BlockDBMemberLags
@@ -35,8 +35,35 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} is behind its cluster"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is behind its cluster"
           description: "It is slow, catching up, or cut off. See 'blockdb-cli cluster status' and its log."
+
+      - alert: BlockDBShardNoLeader
+        expr: count by (job, shard) (blockdb_shard_has_leader == 0)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Shard {{ $labels.shard }} has no leader that all members reach"
+          description: "Requests for its keys fail. 'blockdb-cli cluster status' shows which replicas are missing."
+
+      - alert: BlockDBReplicaFailed
+        expr: blockdb_shard_failed == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} does not serve its replica of shard {{ $labels.shard }}"
+          description: "'blockdb-cli cluster status' gives the cause."
+
+      - alert: BlockDBPartStaysOpen
+        expr: blockdb_shard_oldest_open_part_seconds > 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: a transaction keeps keys of shard {{ $labels.shard }} locked"
+          description: "It ends once this shard and the shard that decides it have a leader. See 'blockdb-cli cluster status'."
 
       - alert: BlockDBStarting
         expr: blockdb_node_state{state="starting"} == 1
@@ -103,7 +130,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: writers wait for the index a tenth of the time"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: writers wait for the index a tenth of the time"
           description: "Compaction cannot keep up; see blockdb_compaction_debt_bytes. Larger memtables help with bursts."
 
       - alert: BlockDBServerErrors
@@ -121,7 +148,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }}: a verification found damage"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: a verification found damage"
           description: "Run blockdb-cli verify. docs/verify.md describes how to repair damage."
 
       - alert: BlockDBNotSigned
@@ -134,7 +161,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: no checkpoint has been signed for over an hour, although there are new blocks"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: no checkpoint has been signed for over an hour, although there are new blocks"
           description: "The signing key or the anchor is missing or unusable, which GET /health reports, or checkpoint_interval is long."
 
       - alert: BlockDBCertificateExpires
@@ -152,7 +179,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }}: erased values have been on disk for over an hour"
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: erased values have been on disk for over an hour"
           description: "Overwriting them has failed. See the server's log."
 
       - alert: BlockDBWarning

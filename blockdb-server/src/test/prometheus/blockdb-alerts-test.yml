@@ -89,3 +89,52 @@ tests:
       - {eval_time: 75m, alertname: BlockDBDiskFilling}
       - {eval_time: 120m, alertname: BlockDBDiskFilling}
       - {eval_time: 120m, alertname: BlockDBDiskFullSoon}
+
+  - name: shard 1 is busy and has a short election, and shard 2 is in trouble
+    interval: 1m
+    input_series:
+      - series: blockdb_shard_has_leader{job="blockdb", instance="a", shard="1"}
+        values: 1+0x9 0 1
+      - series: blockdb_shard_has_leader{job="blockdb", instance="a", shard="2"}
+        values: 0+0x11
+      - series: blockdb_shard_failed{job="blockdb", instance="a", shard="1"}
+        values: 0+0x11
+      - series: blockdb_shard_failed{job="blockdb", instance="a", shard="2"}
+        values: 1+0x11
+      - series: blockdb_shard_oldest_open_part_seconds{job="blockdb", instance="a", shard="1"}
+        values: 0.02+0x11
+      - series: blockdb_shard_oldest_open_part_seconds{job="blockdb", instance="a", shard="2"}
+        values: 0+60x11
+      - series: blockdb_scrub_failures{job="blockdb", instance="a", shard="1"}
+        values: 0+0x11
+      - series: blockdb_scrub_failures{job="blockdb", instance="a", shard="2"}
+        values: 1+0x11
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: BlockDBShardNoLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, job: blockdb, shard: "2"}
+            exp_annotations:
+              summary: "Shard 2 has no leader that all members reach"
+              description: "Requests for its keys fail. 'blockdb-cli cluster status' shows which replicas are missing."
+      - eval_time: 10m
+        alertname: BlockDBReplicaFailed
+        exp_alerts:
+          - exp_labels: {severity: critical, job: blockdb, instance: a, shard: "2"}
+            exp_annotations:
+              summary: "a does not serve its replica of shard 2"
+              description: "'blockdb-cli cluster status' gives the cause."
+      - eval_time: 10m
+        alertname: BlockDBPartStaysOpen
+        exp_alerts:
+          - exp_labels: {severity: warning, job: blockdb, instance: a, shard: "2"}
+            exp_annotations:
+              summary: "a: a transaction keeps keys of shard 2 locked"
+              description: "It ends once this shard and the shard that decides it have a leader. See 'blockdb-cli cluster status'."
+      - eval_time: 10m
+        alertname: BlockDBDamage
+        exp_alerts:
+          - exp_labels: {severity: critical, job: blockdb, instance: a, shard: "2"}
+            exp_annotations:
+              summary: "a (shard 2): a verification found damage"
+              description: "Run blockdb-cli verify. docs/verify.md describes how to repair damage."

@@ -1,14 +1,19 @@
 package io.blockdb.server.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.db.BlockDb;
+import io.blockdb.raft.Move;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.node.ShardStatus;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * The cluster: what this node knows of it, and who belongs to it.
@@ -26,6 +31,7 @@ final class ClusterResource {
         return List.of(
                 new Route(HandlerType.GET, "/cluster/status", Access.OPEN, this::status),
                 new Route(HandlerType.GET, "/cluster/health", Access.OPEN, this::health),
+                new Route(HandlerType.GET, "/cluster/balance", Access.READ, this::balance),
                 new Route(HandlerType.GET, "/membership", Access.OPEN, this::addresses),
                 new Route(HandlerType.POST, "/cluster/add", Access.ADMIN, Body.small(this::add)),
                 new Route(HandlerType.DELETE, "/cluster/remove/{node_id}", Access.ADMIN, this::remove));
@@ -33,6 +39,7 @@ final class ClusterResource {
 
     private void status(Context ctx) {
         ClusterStatus cluster = node.cluster();
+        NodeShards shards = node.shards();
         ctx.contentType("application/json").result(Json.success(json -> {
             json.writeStringField("cluster_id", cluster.clusterId());
             json.writeStringField("node_id", cluster.nodeId());
@@ -54,6 +61,60 @@ final class ClusterResource {
                 json.writeNumberField("lag_ms", member.lagMillis());
                 json.writeNumberField("clock_offset_ms", member.clockOffset());
                 json.writeBooleanField("holds_erased_values", member.holdsErased());
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+            if (shards != null) {
+                json.writeArrayFieldStart("shards");
+                for (ShardStatus shard : ShardStatus.ask(shards)) {
+                    shard(json, shard);
+                }
+                json.writeEndArray();
+            }
+        }));
+    }
+
+    private static void shard(JsonGenerator json, ShardStatus shard) throws IOException {
+        json.writeStartObject();
+        json.writeNumberField("shard", shard.shard());
+        json.writeStringField("ledger_id", shard.ledgerId());
+        json.writeStringField("leader", shard.leader());
+        json.writeNumberField("height", shard.height());
+        json.writeNumberField("open_parts", shard.openParts());
+        json.writeArrayFieldStart("replicas");
+        for (ShardStatus.Replica replica : shard.replicas()) {
+            json.writeStartObject();
+            json.writeStringField("id", replica.id());
+            json.writeStringField("state", replica.state());
+            json.writeNumberField("height", replica.height());
+            json.writeStringField("head_hash", replica.headHash());
+            json.writeBooleanField("votes", replica.votes());
+            json.writeStringField("problem", replica.problem());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+        json.writeEndObject();
+    }
+
+    private List<Move> plan() throws IOException {
+        BlockDb unused = node.database(); // A server that does not serve yet must not say that nothing is left.
+        NodeShards shards = node.shards();
+        return shards == null
+                ? List.of()
+                : shards.all().replicas().census().plan(shards.all().layout());
+    }
+
+    private void balance(Context ctx) throws IOException {
+        List<Move> moves = plan();
+        ctx.contentType("application/json").result(Json.success(json -> {
+            json.writeArrayFieldStart("moves");
+            for (Move move : moves) {
+                json.writeStartObject();
+                json.writeStringField("action", move.kind().name().toLowerCase(Locale.ROOT));
+                json.writeNumberField("shard", move.shard());
+                json.writeStringField("member", move.member().nodeId());
+                json.writeStringField("reason", move.reason());
+                json.writeStringField("waits_for", move.waitsFor());
                 json.writeEndObject();
             }
             json.writeEndArray();

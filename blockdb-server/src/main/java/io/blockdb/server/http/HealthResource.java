@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.Scrub;
 import io.blockdb.db.Stats;
@@ -7,7 +8,10 @@ import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports whether the server is running, whether it is ready, and its condition. None of this reads through the data.
@@ -15,14 +19,19 @@ import java.util.List;
  * <p>Threading: any thread.
  */
 final class HealthResource {
+    private static final Duration SHARD_PATIENCE = Duration.ofSeconds(1);
+
     private final Node node;
     private final Monitoring monitoring;
     private final Integrity integrity;
+    private final @Nullable ShardReports reports;
 
-    HealthResource(Node node, Monitoring monitoring, Integrity integrity) {
+    /** @param reports null without shards */
+    HealthResource(Node node, Monitoring monitoring, Integrity integrity, @Nullable ShardReports reports) {
         this.node = node;
         this.monitoring = monitoring;
         this.integrity = integrity;
+        this.reports = reports;
     }
 
     List<Route> routes() {
@@ -54,9 +63,20 @@ final class HealthResource {
         ctx.contentType("application/json").result(Json.success(json -> json.writeStringField("status", "ready")));
     }
 
+    /** Null without shards, and while this member does not serve. */
+    private @Nullable ShardSurvey survey() {
+        try {
+            return reports == null ? null : reports.survey(SHARD_PATIENCE);
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
     private void health(Context ctx) {
         NodeStatus status = node.status();
-        Stats stats = monitoring.metrics().stats();
+        ShardSurvey survey = survey();
+        Stats first = monitoring.metrics().stats();
+        Stats stats = first == null || survey == null ? first : survey.total(node.nodeId(), first);
         boolean serving = status.readable() && stats != null;
         ctx.status(serving ? 200 : 503);
         if (!serving) {
@@ -71,12 +91,13 @@ final class HealthResource {
             json.writeStringField("version", monitoring.version());
             json.writeNumberField("blockchain_height", stats == null ? -1 : stats.blocks() - 1);
             json.writeNumberField("total_records", stats == null ? 0 : stats.entries());
-            Integrity.Known known = integrity.known(stats == null ? Scrub.NONE : stats.scrub());
-            json.writeBooleanField("integrity_verified", known.verified());
-            json.writeStringField("integrity", known.text());
+            integrity(json, stats, survey);
             ClockHealth.write(json, Clocks.now(stats == null ? 0 : stats.headTimestamp()));
             json.writeArrayFieldStart("warnings");
             for (String warning : monitoring.warnings().active(stats).values()) {
+                json.writeString(warning);
+            }
+            for (String warning : survey == null ? List.<String>of() : survey.warnings()) {
                 json.writeString(warning);
             }
             json.writeEndArray();
@@ -86,5 +107,17 @@ final class HealthResource {
             }
             json.writeEndArray();
         }));
+    }
+
+    private void integrity(JsonGenerator json, @Nullable Stats stats, @Nullable ShardSurvey survey) throws IOException {
+        if (survey != null) {
+            survey.writeIntegrity(json);
+            return;
+        }
+        Integrity.Known known = reports == null
+                ? integrity.known(0, stats == null ? Scrub.NONE : stats.scrub())
+                : Integrity.Known.NOTHING;
+        json.writeBooleanField("integrity_verified", known.verified());
+        json.writeStringField("integrity", known.text());
     }
 }

@@ -37,12 +37,17 @@ final class IndexResource {
 
     private void list(Context ctx) throws IOException {
         BlockDb db = Ledgers.asked(ctx, node);
+        list(ctx, Ledgers.id(db), db.indexes());
+    }
+
+    /** Answers with those indexes that the caller may see. */
+    static void list(Context ctx, String ledgerId, List<IndexInfo> all) {
         Caller caller = Asked.caller(ctx);
-        List<IndexInfo> indexes = db.indexes().stream()
+        List<IndexInfo> indexes = all.stream()
                 .filter(index -> caller.mayAudit() || caller.mayRead(index.table()))
                 .toList();
         ctx.contentType("application/json").result(Json.success(json -> {
-            json.writeStringField("ledger_id", Ledgers.id(db));
+            json.writeStringField("ledger_id", ledgerId);
             json.writeArrayFieldStart("indexes");
             for (IndexInfo index : indexes) {
                 json.writeStartObject();

@@ -8,11 +8,9 @@ import io.blockdb.db.Erasure;
 import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.Revision;
 import io.blockdb.db.RootClaim;
+import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
-import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.MalformedException;
-import io.blockdb.proof.VerifierKey;
 import io.blockdb.server.node.ErasedOn;
 import io.blockdb.server.node.Node;
 import io.javalin.http.Context;
@@ -20,9 +18,9 @@ import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -40,13 +38,11 @@ final class MaintenanceResource {
     private static final long ERASE_WAIT_MILLIS_MAX = 600_000;
 
     private final Node node;
-    private final InstantSource clock;
     private final Integrity integrity;
     private final AtomicBoolean verifying = new AtomicBoolean();
 
-    MaintenanceResource(Node node, InstantSource clock, Integrity integrity) {
+    MaintenanceResource(Node node, Integrity integrity) {
         this.node = node;
-        this.clock = clock;
         this.integrity = integrity;
     }
 
@@ -58,6 +54,21 @@ final class MaintenanceResource {
     }
 
     private void verify(Context ctx) throws IOException {
+        VerifyScope scope = scope(ctx);
+        if (!verifying.compareAndSet(false, true)) {
+            throw Integrity.busy();
+        }
+        try {
+            answer(ctx, integrity.verify(Ledgers.asked(ctx, node), scope), scope, List.of());
+        } catch (IllegalArgumentException e) {
+            throw Problem.invalid(String.valueOf(e.getMessage()));
+        } finally {
+            verifying.set(false);
+        }
+    }
+
+    /** What the body of a request asks to verify. */
+    static VerifyScope scope(Context ctx) {
         JsonBody body = JsonBody.of(
                 ctx,
                 "checkpoint",
@@ -70,24 +81,6 @@ final class MaintenanceResource {
                 "table",
                 "key",
                 "encoding");
-        VerifyScope scope = scope(body);
-        if (!verifying.compareAndSet(false, true)) {
-            throw new Problem(Problem.Kind.CONFLICT, "another verification is running").retryAfter(10);
-        }
-        try {
-            VerifyReport report = Ledgers.asked(ctx, node).verify(scope, (done, total, blocks) -> {});
-            if (scope.isWhole() || !report.valid()) {
-                integrity.verified(report, clock.instant());
-            }
-            answer(ctx, report, scope);
-        } catch (IllegalArgumentException e) {
-            throw Problem.invalid(String.valueOf(e.getMessage()));
-        } finally {
-            verifying.set(false);
-        }
-    }
-
-    private static VerifyScope scope(JsonBody body) {
         VerifyScope scope;
         try {
             scope = new VerifyScope(body.number("from", 0), body.truth("quick", false));
@@ -124,38 +117,58 @@ final class MaintenanceResource {
 
     private static RootClaim claim(String note, @Nullable String name, JsonBody body) {
         String signers = body.text("verifier_keys");
-        try {
-            List<VerifierKey> keys = new ArrayList<>();
-            for (String key : signers == null ? new String[0] : signers.split(",", -1)) {
-                keys.add(VerifierKey.parse(key));
-            }
-            return new RootClaim(name == null ? "the request's checkpoint" : name, Checkpoint.parse(note), keys);
-        } catch (MalformedException e) {
-            throw Problem.invalid("checkpoint or verifier_keys: " + e.getMessage());
-        }
+        List<String> keys = signers == null ? List.of() : List.of(signers.split(",", -1));
+        return new Reporter.Claim(name == null ? "the request's checkpoint" : name, note, keys).parsed();
     }
 
-    private static void answer(Context ctx, VerifyReport report, VerifyScope scope) {
+    /** @param shards the parts of the report; empty if it is about one ledger */
+    static void answer(Context ctx, VerifyReport report, VerifyScope scope, List<ShardReport> shards) {
         ctx.contentType("application/json").result(Json.success(json -> {
-            json.writeBooleanField("blockchain_valid", report.valid());
-            json.writeNumberField("blocks_verified", report.blocks());
-            json.writeNumberField("entries_verified", report.entries());
-            json.writeNumberField("bytes_verified", report.bytes());
-            json.writeBooleanField("direct_reads", report.direct());
-            json.writeNumberField("verification_time_ms", report.micros() / 1000);
+            counts(json, report);
             if (!report.valid()) {
-                json.writeFieldName("first_failure");
-                failure(json, report.failures().get(0));
-                json.writeArrayFieldStart("failures");
-                for (VerifyReport.Failure failure : report.failures()) {
-                    failure(json, failure);
-                }
-                json.writeEndArray();
-                json.writeNumberField("failures_omitted", report.failuresOmitted());
+                failures(json, report, shards);
             }
             texts(json, "not_checked", scope.notChecked());
             texts(json, "notes", report.notes());
+            if (!shards.isEmpty()) {
+                shards(json, shards);
+            }
         }));
+    }
+
+    private static void counts(JsonGenerator json, VerifyReport report) throws IOException {
+        json.writeBooleanField("blockchain_valid", report.valid());
+        json.writeNumberField("blocks_verified", report.blocks());
+        json.writeNumberField("entries_verified", report.entries());
+        json.writeNumberField("bytes_verified", report.bytes());
+        json.writeBooleanField("direct_reads", report.direct());
+        json.writeNumberField("verification_time_ms", report.micros() / 1000);
+    }
+
+    private static void failures(JsonGenerator json, VerifyReport report, List<ShardReport> shards) throws IOException {
+        Map<VerifyReport.Failure, Integer> shardOf = ShardReport.shardsOfFailures(shards);
+        VerifyReport.Failure first = report.failures().get(0);
+        json.writeFieldName("first_failure");
+        failure(json, first, shardOf.get(first));
+        json.writeArrayFieldStart("failures");
+        for (VerifyReport.Failure failure : report.failures()) {
+            failure(json, failure, shardOf.get(failure));
+        }
+        json.writeEndArray();
+        json.writeNumberField("failures_omitted", report.failuresOmitted());
+    }
+
+    private static void shards(JsonGenerator json, List<ShardReport> shards) throws IOException {
+        json.writeArrayFieldStart("shards");
+        for (ShardReport shard : shards) {
+            json.writeStartObject();
+            json.writeNumberField("shard", shard.shard());
+            json.writeStringField("ledger_id", shard.ledgerId());
+            json.writeStringField("node_id", shard.nodeId());
+            counts(json, shard.report());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
     }
 
     private static void texts(JsonGenerator json, String name, List<String> texts) throws IOException {
@@ -166,9 +179,12 @@ final class MaintenanceResource {
         json.writeEndArray();
     }
 
-    /** Writes a place that failed verification. */
-    static void failure(JsonGenerator json, VerifyReport.Failure failure) throws IOException {
+    /** Writes a place that failed verification, and its shard unless that is null. */
+    static void failure(JsonGenerator json, VerifyReport.Failure failure, @Nullable Integer shard) throws IOException {
         json.writeStartObject();
+        if (shard != null) {
+            json.writeNumberField("shard", shard);
+        }
         json.writeStringField("file", failure.file());
         json.writeNumberField("offset", failure.offset());
         json.writeNumberField("height", failure.height());
@@ -268,14 +284,18 @@ final class MaintenanceResource {
         boolean pending = Asked.truth(ctx, "pending");
         ctx.contentType("application/json").result(Json.success(json -> {
             json.writeArrayFieldStart("erasures");
-            db.erasures(pending, erasure -> erasure(json, erasure));
+            db.erasures(pending, erasure -> {
+                json.writeStartObject();
+                erasure(json, erasure);
+                json.writeEndObject();
+            });
             json.writeEndArray();
         }));
     }
 
-    private static void erasure(JsonGenerator json, Erasure erasure) throws IOException {
+    /** Writes the fields of an erasure. */
+    static void erasure(JsonGenerator json, Erasure erasure) throws IOException {
         ByteText shown = ByteText.TEXT.able(erasure.key(), null);
-        json.writeStartObject();
         json.writeNumberField("erased_sequence", erasure.erasedSequence());
         json.writeNumberField("sequence_number", erasure.sequence());
         json.writeStringField("table", erasure.table().toString());
@@ -286,6 +306,5 @@ final class MaintenanceResource {
         json.writeStringField("author", erasure.author());
         json.writeNumberField("timestamp", erasure.timestamp());
         json.writeBooleanField("pending", erasure.pending());
-        json.writeEndObject();
     }
 }

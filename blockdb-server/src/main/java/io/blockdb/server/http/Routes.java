@@ -78,13 +78,15 @@ public final class Routes {
         this.delivery = new Delivery(settings.compression());
         WriteResource writes = new WriteResource(node, answers, settings);
         all.addAll(writes.routes());
-        Integrity integrity = new Integrity(monitoring.warnings());
-        Function<Node, List<Route>> ofLedger = ledger -> ofLedger(ledger, writes, clock, integrity);
+        Integrity integrity = new Integrity(node, clock, monitoring.warnings());
+        NodeShards shards = node.shards();
+        ShardReports reports = shards == null ? null : new ShardReports(shards, integrity);
+        Function<Node, List<Route>> ofLedger = ledger -> ofLedger(ledger, writes, integrity);
         all.addAll(ofLedger.apply(node));
         all.addAll(new IndexResource(node).changes());
         all.addAll(new TableResource(node).changes());
-        all.addAll(new HealthResource(node, monitoring, integrity).routes());
-        all.addAll(new StatsResource(node, monitoring).routes());
+        all.addAll(new HealthResource(node, monitoring, integrity, reports).routes());
+        all.addAll(new StatsResource(node, monitoring, reports).routes());
         all.addAll(new ClusterResource(node).routes());
         all.addAll(new AuthResource(node, gate).routes());
         all.addAll(new TokenResource(node, gate, clock).routes());
@@ -93,10 +95,10 @@ public final class Routes {
         all.addAll(docs.routes());
         all.addAll(more);
         all.addAll(new TableRoutes(node, writes, settings.limits()).changes());
-        NodeShards shards = node.shards();
         this.relay = shards == null ? null : new Relay(shards);
-        if (shards != null && relay != null) {
+        if (shards != null && relay != null && reports != null) {
             Map<String, Handler> merged = new HashMap<>(new ShardListings(shards, settings.limits()).handlers());
+            merged.putAll(reports.handlers());
             all.replaceAll(new ShardRoutes(shards, relay, ofLedger, merged)::adapt);
         }
         if (!settings.tableRoutes()) {
@@ -107,7 +109,7 @@ public final class Routes {
     }
 
     /** The routes that use one ledger. With shards, each shard has them. */
-    private List<Route> ofLedger(Node ledger, WriteResource writes, InstantSource clock, Integrity integrity) {
+    private List<Route> ofLedger(Node ledger, WriteResource writes, Integrity integrity) {
         List<Route> routes = new ArrayList<>();
         routes.addAll(new ReadResource(ledger, settings.limits()).routes());
         routes.addAll(new ScanResource(ledger, settings.limits()).routes());
@@ -117,7 +119,7 @@ public final class Routes {
         routes.addAll(new TableRoutes(ledger, writes, settings.limits()).reads());
         routes.addAll(new LedgerResource(ledger).routes());
         routes.addAll(new BlockResource(ledger, settings.limits()).routes());
-        routes.addAll(new MaintenanceResource(ledger, clock, integrity).routes());
+        routes.addAll(new MaintenanceResource(ledger, integrity).routes());
         return routes;
     }
 

@@ -11,8 +11,10 @@ import io.blockdb.server.node.Node;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the server's statistics: as JSON ({@code /stats}) and for Prometheus ({@code /metrics}).
@@ -20,12 +22,17 @@ import java.util.Map;
  * <p>Threading: any thread.
  */
 final class StatsResource {
+    private static final Duration SHARD_PATIENCE = Duration.ofSeconds(5);
+
     private final Node node;
     private final Monitoring monitoring;
+    private final @Nullable ShardReports reports;
 
-    StatsResource(Node node, Monitoring monitoring) {
+    /** @param reports null without shards */
+    StatsResource(Node node, Monitoring monitoring, @Nullable ShardReports reports) {
         this.node = node;
         this.monitoring = monitoring;
+        this.reports = reports;
     }
 
     List<Route> routes() {
@@ -34,14 +41,20 @@ final class StatsResource {
                 new Route(HandlerType.GET, "/metrics", Access.READ, this::metrics));
     }
 
-    private Stats figures() throws IOException {
+    private @Nullable ShardSurvey survey() throws IOException {
+        return reports == null ? null : reports.survey(SHARD_PATIENCE);
+    }
+
+    private Stats figures(@Nullable ShardSurvey survey) throws IOException {
         Stats stats = monitoring.metrics().stats();
         // If there are none yet, the node's exception says why.
-        return stats == null ? node.stats() : stats;
+        Stats first = stats == null ? node.stats() : stats;
+        return survey == null ? first : survey.total(node.nodeId(), first);
     }
 
     private void stats(Context ctx) throws IOException {
-        Stats stats = figures();
+        ShardSurvey survey = survey();
+        Stats stats = figures(survey);
         ctx.contentType("application/json").result(Json.success(json -> {
             json.writeObjectFieldStart("config");
             config(json, stats);
@@ -54,6 +67,9 @@ final class StatsResource {
             RequestCounts.write(json, monitoring.metrics().requests());
             StorageFigures.upkeep(json, stats);
             json.writeEndObject();
+            if (survey != null) {
+                survey.writeShards(json);
+            }
         }));
     }
 
@@ -99,7 +115,8 @@ final class StatsResource {
             ctx.contentType(Metrics.CONTENT_TYPE).result(monitoring.metrics().scrape());
             return;
         }
-        Stats stats = figures();
+        ShardSurvey survey = survey();
+        Stats stats = figures(survey);
         ClusterStatus cluster = node.cluster();
         ctx.contentType("application/json").result(Json.success(json -> {
             json.writeObjectFieldStart("operations");
@@ -122,6 +139,9 @@ final class StatsResource {
             json.writeNumberField("term", cluster.term());
             json.writeNumberField("members", cluster.members().size());
             json.writeEndObject();
+            if (survey != null) {
+                survey.writeShards(json);
+            }
         }));
     }
 

@@ -67,7 +67,7 @@ final class StorageFigures {
         json.writeStringField("scrub_problem", stats.scrub().problem());
         json.writeArrayFieldStart("scrub_damage");
         for (VerifyReport.Failure failure : stats.scrub().failures()) {
-            MaintenanceResource.failure(json, failure);
+            MaintenanceResource.failure(json, failure, null);
         }
         json.writeEndArray();
     }

@@ -1,21 +1,28 @@
 package io.blockdb.server.metrics;
 
+import io.blockdb.db.BlockDb;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.DiskUse;
+import io.blockdb.db.OpenPart;
 import io.blockdb.db.PageCacheUse;
 import io.blockdb.db.Stats;
 import io.blockdb.db.Timings;
 import io.blockdb.db.TransactionCounts;
 import io.blockdb.server.node.ClusterRole;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.NodeStatus;
+import io.blockdb.server.node.ShardStatus;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,18 +53,88 @@ final class DatabaseCollector implements MultiCollector {
     @Override
     public MetricSnapshots collect() {
         Families families = new Families();
-        Stats stats = stats(node);
+        NodeShards shards = node.shards();
+        Stats stats = shards == null ? oneLedger(families) : allShards(families, shards);
         node(families, stats);
-        cluster(families, node.clusterRole());
         stages(families);
         if (stats != null) {
-            ledger(families, stats);
-            disk(families, stats.disk());
-            index(families, stats);
+            server(families, stats);
+            room(families, stats.disk());
             cache(families, stats.pageCache());
             transactions(families);
         }
         return families.snapshots();
+    }
+
+    private @Nullable Stats oneLedger(Families families) {
+        Stats stats = stats(node);
+        replica(families, node, stats);
+        return stats;
+    }
+
+    /** Returns the total of this member's replicas; null: shard 0 is not open. No other member is asked. */
+    private @Nullable Stats allShards(Families families, NodeShards shards) {
+        Stats first = stats(node);
+        List<ReplicaFigures> held = new ArrayList<>();
+        for (ShardStatus status : ShardStatus.recent(shards)) {
+            Node replica = shards.node(status.shard());
+            Stats stats = status.shard() == 0 ? first : stats(replica);
+            families.ofShard(status.shard(), () -> {
+                replica(families, replica, stats);
+                shard(families, status);
+                openParts(families, replica);
+            });
+            if (stats != null) {
+                held.add(ReplicaFigures.of(status.shard(), node.nodeId(), stats));
+            }
+        }
+        return first == null ? null : ReplicaFigures.total(node.nodeId(), first, held);
+    }
+
+    private static void replica(Families families, Node replica, @Nullable Stats stats) {
+        cluster(families, replica.clusterRole());
+        if (stats != null) {
+            ledger(families, stats);
+            disk(families, stats.disk());
+            index(families, stats);
+        }
+    }
+
+    private void shard(Families families, ShardStatus status) {
+        families.gauge(
+                        "blockdb_shard_has_leader",
+                        "1 if this member reaches a leader of the shard.",
+                        status.leader().isEmpty() ? 0 : 1)
+                .gauge("blockdb_shard_pending_moves", "Steps left until the shard is in its place.", status.moves());
+        for (ShardStatus.Replica replica : status.replicas()) {
+            if (replica.id().equals(node.nodeId())) {
+                families.gauge(
+                        "blockdb_shard_failed",
+                        "1 if this member's replica belongs to the shard and takes no requests.",
+                        replica.votes() && !replica.problem().isEmpty() ? 1 : 0);
+            }
+        }
+    }
+
+    private static void openParts(Families families, Node replica) {
+        try {
+            BlockDb db = replica.database();
+            List<OpenPart> open = db.shard().open(db.snapshot());
+            OptionalLong oldest = open.stream().mapToLong(OpenPart::sequence).min();
+            long micros = oldest.isEmpty()
+                    ? 0
+                    : Clocks.now(0).time() - db.blockOf(oldest.getAsLong()).timestamp();
+            families.gauge(
+                            "blockdb_shard_open_parts",
+                            "Transactions that are prepared and have not ended.",
+                            open.size())
+                    .gauge(
+                            "blockdb_shard_oldest_open_part_seconds",
+                            "Time since the oldest open part was prepared; 0 if there is none.",
+                            Math.max(0, micros) / MICROS_PER_SECOND);
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("The open parts are unknown: {}", e.toString());
+        }
     }
 
     /** The database's statistics; null: no database is open. */
@@ -166,8 +243,16 @@ final class DatabaseCollector implements MultiCollector {
                         counts.lockTimeouts());
     }
 
-    private static void ledger(Families families, Stats stats) {
+    private static void server(Families families, Stats stats) {
         Clocks clocks = Clocks.now(stats.headTimestamp());
+        families.gauge(
+                        "blockdb_clock_jump_seconds",
+                        "How far the machine's clock is ahead of the time in use; 0 unless it has jumped.",
+                        Math.rint((clocks.machine() - clocks.time()) / MICROS_PER_SECOND))
+                .gauge("blockdb_tables", "Tables that were created.", stats.tables());
+    }
+
+    private static void ledger(Families families, Stats stats) {
         families.gauge("blockdb_ledger_blocks", "Blocks in the ledger.", stats.blocks())
                 .gauge("blockdb_ledger_entries", "Entries in the ledger.", stats.entries())
                 .gauge("blockdb_ledger_synced_blocks", "Blocks that are known to be on disk.", stats.syncedBlocks())
@@ -184,11 +269,6 @@ final class DatabaseCollector implements MultiCollector {
                         "blockdb_ledger_head_timestamp_seconds",
                         "Unix time of the newest block.",
                         stats.headTimestamp() / MICROS_PER_SECOND)
-                .gauge(
-                        "blockdb_clock_jump_seconds",
-                        "How far the machine's clock is ahead of the time in use; 0 unless it has jumped.",
-                        Math.rint((clocks.machine() - clocks.time()) / MICROS_PER_SECOND))
-                .gauge("blockdb_tables", "Tables that were created.", stats.tables())
                 .gauge(
                         "blockdb_pending_erasures",
                         "Erased values whose bytes may still be on disk.",
@@ -226,12 +306,15 @@ final class DatabaseCollector implements MultiCollector {
         parts.put("tree", disk.tree());
         parts.put("quarantine", disk.quarantine());
         families.gauges(
-                        "blockdb_disk_used_bytes",
-                        "Disk space by use. The share of values in the ledger is an estimate.",
-                        "part",
-                        parts,
-                        Long::doubleValue)
-                .gauge("blockdb_disk_free_bytes", "Free space in the file system.", disk.free())
+                "blockdb_disk_used_bytes",
+                "Disk space by use. The share of values in the ledger is an estimate.",
+                "part",
+                parts,
+                Long::doubleValue);
+    }
+
+    private static void room(Families families, DiskUse disk) {
+        families.gauge("blockdb_disk_free_bytes", "Free space in the file system.", disk.free())
                 .gauge(
                         "blockdb_disk_writable_bytes",
                         "Bytes that can be written before writes are refused. The rest of the free space is reserved.",

@@ -9,6 +9,7 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
@@ -21,15 +22,26 @@ import java.util.function.ToDoubleFunction;
 final class Families {
     private static final double NANOS_PER_SECOND = 1e9;
 
-    private final List<MetricSnapshot> all = new ArrayList<>();
+    private final Map<String, GaugeSnapshot.Builder> gauges = new HashMap<>();
+    private final Map<String, CounterSnapshot.Builder> counters = new HashMap<>();
+    private final List<MetricSnapshot> histograms = new ArrayList<>();
+    private Labels common = Labels.EMPTY;
+
+    /** Gives the label {@code shard} to the gauges and counters that a task adds. */
+    void ofShard(int shard, Runnable task) {
+        common = Labels.of("shard", Integer.toString(shard));
+        task.run();
+        common = Labels.EMPTY;
+    }
+
+    private GaugeSnapshot.Builder family(String name, String help) {
+        return gauges.computeIfAbsent(
+                name, unused -> GaugeSnapshot.builder().name(name).help(help));
+    }
 
     /** A value that can go up and down. */
     Families gauge(String name, String help, double value) {
-        all.add(GaugeSnapshot.builder()
-                .name(name)
-                .help(help)
-                .dataPoint(point(Labels.EMPTY, value))
-                .build());
+        family(name, help).dataPoint(point(common, value));
         return this;
     }
 
@@ -47,21 +59,19 @@ final class Families {
 
     /** A family of values with one label. */
     <T> Families gauges(String name, String help, String label, Map<String, T> values, ToDoubleFunction<T> value) {
-        GaugeSnapshot.Builder family = GaugeSnapshot.builder().name(name).help(help);
-        values.forEach((key, each) -> family.dataPoint(point(Labels.of(label, key), value.applyAsDouble(each))));
-        all.add(family.build());
+        GaugeSnapshot.Builder family = family(name, help);
+        values.forEach((key, each) -> family.dataPoint(point(common.add(label, key), value.applyAsDouble(each))));
         return this;
     }
 
     /** A value that only goes up while the database is open. */
     Families counter(String name, String help, double value) {
-        all.add(CounterSnapshot.builder()
-                .name(name)
-                .help(help)
+        counters.computeIfAbsent(
+                        name, unused -> CounterSnapshot.builder().name(name).help(help))
                 .dataPoint(CounterSnapshot.CounterDataPointSnapshot.builder()
+                        .labels(common)
                         .value(value)
-                        .build())
-                .build());
+                        .build());
         return this;
     }
 
@@ -79,7 +89,7 @@ final class Families {
                 .sum(histogram.sumNanos() / NANOS_PER_SECOND)
                 .classicHistogramBuckets(ClassicHistogramBuckets.of(bounds(), histogram.counts()))
                 .build()));
-        all.add(family.build());
+        histograms.add(family.build());
         return this;
     }
 
@@ -94,6 +104,9 @@ final class Families {
     }
 
     MetricSnapshots snapshots() {
+        List<MetricSnapshot> all = new ArrayList<>(histograms);
+        gauges.values().forEach(family -> all.add(family.build()));
+        counters.values().forEach(family -> all.add(family.build()));
         return new MetricSnapshots(all);
     }
 }

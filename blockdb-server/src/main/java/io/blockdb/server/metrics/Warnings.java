@@ -6,7 +6,9 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Warnings {
     private final ConcurrentSkipListMap<String, String> active = new ConcurrentSkipListMap<>();
+    private final Map<String, Supplier<String>> derived = new ConcurrentHashMap<>();
 
     /**
      * Adds a warning, or replaces it.
@@ -28,6 +31,11 @@ public final class Warnings {
         active.put(name, text);
     }
 
+    /** Adds a warning whose text is asked for each time. It is active unless the text is empty. */
+    public void derive(String name, Supplier<String> text) {
+        derived.put(name, text);
+    }
+
     /** Removes a warning. */
     public void clear(String name) {
         active.remove(name);
@@ -35,7 +43,10 @@ public final class Warnings {
 
     /** All warnings, by name. */
     public SortedMap<String, String> active() {
-        return Collections.unmodifiableSortedMap(active.clone());
+        SortedMap<String, String> all = new TreeMap<>(active);
+        derived.forEach((name, text) -> all.put(name, text.get()));
+        all.values().removeIf(String::isEmpty);
+        return Collections.unmodifiableSortedMap(all);
     }
 
     /**
@@ -44,7 +55,7 @@ public final class Warnings {
      * @param stats the database's statistics; null: no database is open
      */
     public SortedMap<String, String> active(@Nullable Stats stats) {
-        SortedMap<String, String> all = new TreeMap<>(active);
+        SortedMap<String, String> all = new TreeMap<>(active());
         String unsigned = stats == null ? null : stats.signingProblem();
         if (unsigned != null) {
             all.put("not_signed", "checkpoints cannot be signed, so new entries cannot be proved: " + unsigned);

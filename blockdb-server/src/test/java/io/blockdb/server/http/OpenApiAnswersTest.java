@@ -83,6 +83,7 @@ class OpenApiAnswersTest {
         }
         fromPages();
         new AskingInTransactions(asking).whereThereAreNone(directory.resolve("no-transactions"));
+        new AskingWithShards(asking).everything(directory.resolve("shards"));
         withAuthentication();
         Set<String> described = new TreeSet<>();
         for (Description.Operation operation : description.operations().values()) {
@@ -104,6 +105,7 @@ class OpenApiAnswersTest {
                     .forEach(schema -> never.addAll(description.schemas().neverMet(operation.id(), schema)));
         }
         never.addAll(description.schemas().neverMet("Event", Asking.EVENT));
+        never.removeIf(field -> field.startsWith("Move.")); // ShardReportsTest has the members for that.
         return never;
     }
 
@@ -338,8 +340,7 @@ class OpenApiAnswersTest {
     }
 
     private void about() throws IOException {
-        ask("clusterStatus").expect(200);
-        for (String id : List.of("health", "live", "ready", "stats", "metrics")) {
+        for (String id : List.of("health", "live", "ready", "stats", "metrics", "clusterStatus", "clusterBalance")) {
             ask(id).expect(200);
         }
         ask("metrics").header("Accept: application/json").expect(200);

@@ -12,9 +12,10 @@ import picocli.CommandLine.Command;
             ClusterHealthCommand.class,
             ClusterAddCommand.class,
             ClusterRemoveCommand.class,
+            ClusterBalanceCommand.class,
             ClusterDemoCommand.class
         },
-        synopsisSubcommandLabel = "status|health|add|remove|demo",
+        synopsisSubcommandLabel = "status|health|add|remove|balance|demo",
         footer = {
             "",
             "Examples:",
@@ -25,6 +26,6 @@ final class ClusterCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         throw new UsageException(
-                "cluster needs one of status, health, add, remove, demo; see 'blockdb-cli cluster --help'");
+                "cluster needs one of status, health, add, remove, balance, demo; see 'blockdb-cli cluster --help'");
     }
 }

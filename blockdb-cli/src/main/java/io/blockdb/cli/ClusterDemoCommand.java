@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Option;
             "",
             "Examples:",
             "  blockdb-cli cluster demo",
-            "  blockdb-cli cluster demo --port 9100"
+            "  blockdb-cli cluster demo --port 9100 --shards 4"
         })
 final class ClusterDemoCommand extends BaseCommand {
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -29,12 +30,22 @@ final class ClusterDemoCommand extends BaseCommand {
                     + " for the other members. Default: ${DEFAULT-VALUE}.")
     private int port;
 
+    @Option(
+            names = "--shards",
+            paramLabel = "N",
+            defaultValue = "1",
+            description = "Spread the keys over N ledgers. Default: ${DEFAULT-VALUE}.")
+    private int shards;
+
     @Override
     public Integer call() throws IOException {
         if (port < 1 || port > DemoCluster.PORT_MAX) {
             throw new UsageException("--port must be 1 to " + DemoCluster.PORT_MAX + ", is " + port);
         }
-        try (DemoCluster cluster = new DemoCluster(port)) {
+        if (shards < 1 || shards > ShardLayout.SHARDS_MAX) {
+            throw new UsageException("--shards must be 1 to " + ShardLayout.SHARDS_MAX + ", is " + shards);
+        }
+        try (DemoCluster cluster = new DemoCluster(port, shards)) {
             Thread atExit = new Thread(cluster::close, "blockdb-demo-end");
             Runtime.getRuntime().addShutdownHook(atExit);
             try {

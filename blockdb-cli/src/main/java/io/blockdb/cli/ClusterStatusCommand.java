@@ -22,7 +22,8 @@ import picocli.CommandLine.Command;
             "A server that is no member of a cluster lists itself. Three columns appear only when a member needs",
             "attention. LAG is how many blocks it lacks, and the age of the oldest. CLOCK is how far its clock is",
             "ahead (+) or behind (-) if that is 100 ms or more. ERASURES is 'pending' while its disk may still hold",
-            "an erased value.",
+            "an erased value. With shards, a second table shows where each shard is. OPEN PARTS is how many",
+            "transactions are being committed in it.",
             "",
             "Examples:",
             "  blockdb-cli --url http://127.0.0.1:8080 cluster status",
@@ -62,8 +63,12 @@ final class ClusterStatusCommand extends BaseCommand {
         RemoteDatabase server = RemoteSource.required(root(), "cluster status");
         Map<String, @Nullable Object> cluster = server.tell("/cluster/status");
         if (format == OutputFormat.JSON) {
-            try (Rows rows = Rows.object(out(), COLUMNS, false)) {
-                rows.add(cells(cluster, COLUMNS));
+            List<Column> columns = new ArrayList<>(COLUMNS);
+            if (cluster.containsKey("shards")) {
+                columns.add(new Column("shards", "", Column.Kind.OBJECT));
+            }
+            try (Rows rows = Rows.object(out(), columns, false)) {
+                rows.add(cells(cluster, columns));
             }
             return ExitCode.DONE;
         }
@@ -74,16 +79,22 @@ final class ClusterStatusCommand extends BaseCommand {
                         shown(cluster, "leader"),
                         shown(cluster, "node_id"),
                         shown(cluster, "state")));
-        List<Map<?, ?>> members = new ArrayList<>();
-        if (cluster.get("nodes") instanceof List<?> nodes) {
-            for (Object node : nodes) {
-                if (node instanceof Map<?, ?> fields) {
-                    members.add(fields);
+        print(objects(cluster, "nodes"));
+        new ShardTable(cluster).print(session());
+        return ExitCode.DONE;
+    }
+
+    /** The objects of an array in an answer; empty if there is no such array. */
+    static List<Map<?, ?>> objects(Map<?, ?> answer, String name) {
+        List<Map<?, ?>> objects = new ArrayList<>();
+        if (answer.get(name) instanceof List<?> items) {
+            for (Object item : items) {
+                if (item instanceof Map<?, ?> fields) {
+                    objects.add(fields);
                 }
             }
         }
-        print(members);
-        return ExitCode.DONE;
+        return objects;
     }
 
     private void print(List<Map<?, ?>> members) throws IOException {
@@ -129,12 +140,12 @@ final class ClusterStatusCommand extends BaseCommand {
         return Boolean.TRUE.equals(member.get(ERASURES.name()));
     }
 
-    private static String shown(Map<?, ?> fields, String name) {
+    static String shown(Map<?, ?> fields, String name) {
         Object value = fields.get(name);
         return value == null || value.equals("") ? "none" : Text.printable(value.toString());
     }
 
-    private static @Nullable Object[] cells(Map<?, ?> fields, List<Column> columns) {
+    static @Nullable Object[] cells(Map<?, ?> fields, List<Column> columns) {
         @Nullable Object[] cells = new @Nullable Object[columns.size()];
         for (int i = 0; i < cells.length; i++) {
             cells[i] = fields.get(columns.get(i).name());

@@ -25,6 +25,10 @@ final class DemoCluster implements AutoCloseable {
     private static final int MEMBERS = 3;
     private static final int RAFT_PORT_DISTANCE = 1000;
     private static final long STOP_SECONDS = 10;
+    private static final int HEAP_MB = 256;
+
+    /** Each replica needs direct memory, whose limit is that of the heap. */
+    private static final int SHARD_MB = 32;
 
     /** The highest first port that leaves room for all others. */
     static final int PORT_MAX = 65_535 - RAFT_PORT_DISTANCE - MEMBERS + 1;
@@ -40,12 +44,14 @@ final class DemoCluster implements AutoCloseable {
     }
 
     private final int firstPort;
+    private final int shards;
     private final Path directory;
     private final List<Member> members = new ArrayList<>();
     private boolean closed;
 
-    DemoCluster(int firstPort) throws IOException {
+    DemoCluster(int firstPort, int shards) throws IOException {
         this.firstPort = firstPort;
+        this.shards = shards;
         this.directory = Files.createTempDirectory("blockdb-demo-");
     }
 
@@ -118,6 +124,8 @@ final class DemoCluster implements AutoCloseable {
                         directory.resolve(id).toString(),
                         "--cluster-id",
                         id,
+                        "--shards",
+                        Integer.toString(shards),
                         "--peers",
                         String.join(",", peers))
                 .redirectErrorStream(true)
@@ -127,7 +135,7 @@ final class DemoCluster implements AutoCloseable {
         builder.environment()
                 .keySet()
                 .removeIf(name -> name.startsWith("BLOCKDB_") && !name.startsWith("BLOCKDB_JAVA"));
-        builder.environment().putIfAbsent("BLOCKDB_JAVA_OPTS", "-Xmx256m");
+        builder.environment().putIfAbsent("BLOCKDB_JAVA_OPTS", "-Xmx" + (HEAP_MB + SHARD_MB * (shards - 1)) + "m");
         return new Member(id, "http://" + HOST + ":" + port, builder.start(), log);
     }
 

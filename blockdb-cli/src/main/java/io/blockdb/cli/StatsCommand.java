@@ -8,7 +8,11 @@ import io.blockdb.db.DiskUse;
 import io.blockdb.db.Options;
 import io.blockdb.db.Stats;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,7 +26,7 @@ import picocli.CommandLine.Option;
             "If there is no database yet, an empty one is created, except with --watch. --watch redraws the",
             "figures on a terminal, and prints a line each time to a pipe or a file. Another process may write",
             "to the database meanwhile. Its flushes, compactions and stalls are not counted here. With --url the",
-            "figures are the server's.",
+            "figures are the server's, or the totals of all shards. Text and JSON also show each shard.",
             "",
             "Examples:",
             "  blockdb-cli stats",
@@ -118,11 +122,32 @@ final class StatsCommand extends BaseCommand {
             }
             return ExitCode.DONE;
         }
+        List<Column> columns = new ArrayList<>(COLUMNS);
+        List<@Nullable Object> row = new ArrayList<>(Arrays.asList(figures));
+        if (format != OutputFormat.CSV && !stats.shards().isEmpty()) {
+            columns.add(new Column("shards", "", Column.Kind.OBJECT));
+            row.add(stats.shards().stream().map(StatsCommand::fields).toList());
+        }
         try (Rows rows =
-                format == OutputFormat.CSV ? Rows.of(format, session(), COLUMNS) : Rows.object(out(), COLUMNS, false)) {
-            rows.add(figures);
+                format == OutputFormat.CSV ? Rows.of(format, session(), columns) : Rows.object(out(), columns, false)) {
+            rows.add(row.toArray());
         }
         return ExitCode.DONE;
+    }
+
+    private static Map<String, Object> fields(Figures.Shard shard) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        String node = shard.nodeId();
+        fields.put("shard", shard.shard());
+        fields.put("ledger_id", shard.ledgerId());
+        fields.put("available", node != null);
+        if (node != null) {
+            fields.put("node_id", node);
+            fields.put("blocks", shard.blocks());
+            fields.put("entries", shard.entries());
+            fields.put("total_bytes", shard.bytes());
+        }
+        return fields;
     }
 
     private void watch(OutputFormat format, double seconds) throws IOException {

@@ -31,14 +31,11 @@ final class StatsText {
         lines.add("  Compaction threshold: " + o.compactionThreshold());
         lines.add("  Blockchain batch size: " + o.blockchainBatchSize());
         List<String[]> facts = new ArrayList<>();
-        fact(facts, "Ledger id", s.ledgerId());
-        fact(
-                facts,
-                "Blocks",
-                Counts.format(s.blocks()) + (s.blocks() == 0 ? "" : ", newest of height " + (s.blocks() - 1)));
-        fact(facts, "Entries", Counts.format(s.entries()));
-        fact(facts, "Newest block", s.blocks() == 0 ? "-" : TableRows.time(s.headTimestamp()) + " " + s.headHash());
-        fact(facts, "Signed", SignedAt.text(figures));
+        if (figures.shards().isEmpty()) {
+            ledger(facts, figures);
+        } else {
+            shards(facts, figures);
+        }
         if (s.signingProblem() != null) {
             fact(facts, "Not signed", Text.printable(s.signingProblem()));
         }
@@ -77,6 +74,40 @@ final class StatsText {
             lines.add("  " + fact[0] + ":" + " ".repeat(width - fact[0].length() + 1) + fact[1]);
         }
         return lines;
+    }
+
+    private static void ledger(List<String[]> facts, Figures figures) {
+        Stats s = figures.stats();
+        fact(facts, "Ledger id", s.ledgerId());
+        fact(
+                facts,
+                "Blocks",
+                Counts.format(s.blocks()) + (s.blocks() == 0 ? "" : ", newest of height " + (s.blocks() - 1)));
+        fact(facts, "Entries", Counts.format(s.entries()));
+        fact(facts, "Newest block", s.blocks() == 0 ? "-" : TableRows.time(s.headTimestamp()) + " " + s.headHash());
+        fact(facts, "Signed", SignedAt.text(figures));
+    }
+
+    private static void shards(List<String[]> facts, Figures figures) {
+        figures.shards().forEach(shard -> fact(facts, "Shard " + shard.shard(), Text.printable(shard(shard))));
+        Stats s = figures.stats();
+        fact(facts, "Blocks", Counts.format(s.blocks()));
+        fact(facts, "Entries", Counts.format(s.entries()));
+        fact(facts, "Newest block", TableRows.time(s.headTimestamp()));
+        fact(facts, "Signed", Counts.format(s.signedBlocks(), "block"));
+    }
+
+    private static String shard(Figures.Shard shard) {
+        if (shard.nodeId() == null) {
+            return "DOES NOT ANSWER, so the totals lack it";
+        }
+        return "%s, %s, %s on %s, ledger %s"
+                .formatted(
+                        Counts.format(shard.blocks(), "block"),
+                        Counts.format(shard.entries(), "entry"),
+                        Sizes.format(shard.bytes()),
+                        shard.nodeId(),
+                        shard.ledgerId());
     }
 
     /** What the disk space is used for. */

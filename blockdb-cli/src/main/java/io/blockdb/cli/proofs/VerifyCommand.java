@@ -6,21 +6,27 @@ import io.blockdb.cli.Attached;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.Limits;
+import io.blockdb.cli.RemoteSource;
 import io.blockdb.cli.TableOption;
 import io.blockdb.cli.UsageException;
 import io.blockdb.cli.data.Encoding;
+import io.blockdb.cli.database.Verification;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.TimeTaken;
+import io.blockdb.cli.remote.VerifyCall;
 import io.blockdb.db.RootClaim;
+import io.blockdb.db.ShardReport;
+import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -46,6 +52,9 @@ import picocli.CommandLine.Option;
             "--repair rebuilds what is derived from the ledger. Lost blocks can only come from a copy, and only",
             "blocks that fit those before and after the gap are taken. Without a copy, the command says exactly",
             "what is lost.",
+            "",
+            "With shards, --url verifies one replica of each, and -d DIR verifies all that are in DIR. --repair",
+            "and --from work on one shard: DIR is shard 0, and DIR/shards/N is shard N.",
             "",
             "Examples:",
             "  blockdb-cli verify",
@@ -129,7 +138,8 @@ public final class VerifyCommand extends BaseCommand {
         announced = format != OutputFormat.TABLE;
         checkRepair();
         VerifyScope scope = scope();
-        VerifyReport report = verify(scope);
+        Verification found = verifyAll(scope);
+        VerifyReport report = found.total();
         announce();
         if (repair) {
             if (!report.valid()) {
@@ -140,9 +150,15 @@ public final class VerifyCommand extends BaseCommand {
             return new RepairRun(root(), copy, format).run(report, () -> verify(whole), this::show);
         }
         if (format == OutputFormat.JSON) {
-            VerifyFields.write(report, scope, out());
-        } else if (report.valid()) {
-            succeed(report, scope);
+            VerifyFields.write(report, found.shards(), scope, out());
+        } else {
+            if (report.valid()) {
+                succeed(report, scope);
+            }
+            for (ShardReport shard : found.shards()) {
+                out().line("  " + Text.printable(ShardReport.name(shard.shard(), shard.nodeId())) + ": "
+                        + (shard.report().valid() ? counts(shard.report(), scope) : "DAMAGED"));
+            }
         }
         out().flush();
         if (!report.valid()) {
@@ -161,15 +177,19 @@ public final class VerifyCommand extends BaseCommand {
                 + (scope.isWhole()
                         ? " Blockchain integrity verified successfully"
                         : " No damage found in the part that was checked"));
-        out().line("  %s, %s, %s read in %s"
+        out().line("  " + counts(report, scope));
+        if (!scope.isWhole()) {
+            out().line("  Not checked: " + String.join("; ", scope.notChecked()));
+        }
+    }
+
+    private static String counts(VerifyReport report, VerifyScope scope) {
+        return "%s, %s, %s read in %s"
                 .formatted(
                         Counts.format(report.blocks(), "block"),
                         scope.quick() ? "no entries" : Counts.format(report.entries(), "entry"),
                         Sizes.format(report.bytes()),
-                        TimeTaken.format(report.micros())));
-        if (!scope.isWhole()) {
-            out().line("  Not checked: " + String.join("; ", scope.notChecked()));
-        }
+                        TimeTaken.format(report.micros()));
     }
 
     private void checkRepair() throws IOException {
@@ -266,11 +286,62 @@ public final class VerifyCommand extends BaseCommand {
         return claims;
     }
 
-    /** Verifies and returns the report. Damage that prevents the engine from verifying is reported the same way. */
+    private Verification verifyAll(VerifyScope scope) throws IOException {
+        if (database() instanceof RemoteSource) {
+            try {
+                return VerifyCall.ask(RemoteSource.required(root(), "verify"), scope);
+            } catch (IllegalArgumentException e) {
+                throw new UsageException("--from: " + e.getMessage());
+            }
+        }
+        Path directory = database().directory();
+        if (directory != null && Files.isDirectory(directory.resolve("shards"))) {
+            if (!repair && from == 0) {
+                return verifyShards(new ShardDirectories(directory, root().options()), scope);
+            }
+            messages().note("this covers shard 0 only; for shard N use -d " + directory.resolve("shards/N"));
+        }
+        return new Verification(verify(scope), List.of());
+    }
+
+    private Verification verifyShards(ShardDirectories shards, VerifyScope scope) throws IOException {
+        ShardLayout layout = shards.layout();
+        if (layout != null) {
+            shards.check(scope.claims(), layout);
+        }
+        List<ShardReport> reports = new ArrayList<>();
+        for (int shard : shards.held()) {
+            String ledger = layout != null && shard < layout.count()
+                    ? layout.ledger(shard).toString()
+                    : "";
+            VerifyScope own = layout == null ? scope : ShardReport.scopeOf(shard, scope, layout);
+            VerifyReport report = run(
+                    "Verifying shard " + shard,
+                    progress -> shard == 0 ? database().verify(own, progress) : shards.verify(shard, own, progress));
+            reports.add(ShardReport.of(shard, ledger, "", report));
+        }
+        if (layout != null && reports.size() < layout.count()) {
+            messages()
+                    .note("this directory holds " + reports.size() + " of " + layout.count()
+                            + " shards; --url verifies all of them");
+        }
+        return new Verification(ShardReport.total(reports), reports);
+    }
+
     private VerifyReport verify(VerifyScope scope) throws IOException {
-        try (ProgressBar bar = new ProgressBar(session(), "Verifying")) {
+        return run("Verifying", progress -> database().verify(scope, progress));
+    }
+
+    /** Verifies one ledger. */
+    private interface Check {
+        VerifyReport with(VerifyProgress progress) throws IOException;
+    }
+
+    /** Verifies and returns the report. Damage that prevents the engine from verifying is reported the same way. */
+    private VerifyReport run(String title, Check check) throws IOException {
+        try (ProgressBar bar = new ProgressBar(session(), title)) {
             long begin = System.nanoTime();
-            return database().verify(scope, (done, total, blocks) -> {
+            return check.with((done, total, blocks) -> {
                 announce();
                 double seconds = (System.nanoTime() - begin) / 1e9;
                 if (bar.due()) {

@@ -4,6 +4,7 @@ import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Text;
+import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
@@ -32,24 +33,20 @@ final class VerifyFields {
 
     private static final Column NOT_CHECKED = new Column("not_checked", "", Column.Kind.OBJECT);
     private static final Column NOTES = new Column("notes", "", Column.Kind.OBJECT);
+    private static final Column SHARDS = new Column("shards", "", Column.Kind.OBJECT);
 
     private VerifyFields() {}
 
     /** @param scope the requested scope; the output lists what it leaves out */
-    static void write(VerifyReport report, VerifyScope scope, Output out) throws IOException {
+    static void write(VerifyReport report, List<ShardReport> shards, VerifyScope scope, Output out) throws IOException {
         List<Column> columns = new ArrayList<>(COLUMNS);
-        List<@Nullable Object> cells = new ArrayList<>();
-        cells.add(report.valid());
-        cells.add(report.blocks());
-        cells.add(report.entries());
-        cells.add(report.micros() / 1000);
-        cells.add(report.bytes());
-        cells.add(report.direct());
+        List<@Nullable Object> cells = new ArrayList<>(counts(report));
         if (!report.valid()) {
             columns.addAll(FAILED);
             List<Map<String, @Nullable Object>> failures = new ArrayList<>();
+            Map<Failure, Integer> shardOf = ShardReport.shardsOfFailures(shards);
             for (Failure failure : report.failures()) {
-                failures.add(fields(failure));
+                failures.add(fields(failure, shardOf.get(failure)));
             }
             cells.add(failures.get(0));
             cells.add(failures);
@@ -63,13 +60,45 @@ final class VerifyFields {
             columns.add(NOTES);
             cells.add(report.notes());
         }
+        if (!shards.isEmpty()) {
+            columns.add(SHARDS);
+            cells.add(shards.stream().map(VerifyFields::fields).toList());
+        }
         try (Rows rows = Rows.object(out, columns, false)) {
             rows.add(cells.toArray());
         }
     }
 
-    private static Map<String, @Nullable Object> fields(Failure failure) {
+    /** The cells of {@link #COLUMNS}. */
+    private static List<Object> counts(VerifyReport report) {
+        return List.of(
+                report.valid(),
+                report.blocks(),
+                report.entries(),
+                report.micros() / 1000,
+                report.bytes(),
+                report.direct());
+    }
+
+    private static Map<String, Object> fields(ShardReport shard) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("shard", (long) shard.shard());
+        fields.put("ledger_id", shard.ledgerId());
+        if (!shard.nodeId().isEmpty()) {
+            fields.put("node_id", shard.nodeId());
+        }
+        List<Object> counts = counts(shard.report());
+        for (int i = 0; i < counts.size(); i++) {
+            fields.put(COLUMNS.get(i).name(), counts.get(i));
+        }
+        return fields;
+    }
+
+    private static Map<String, @Nullable Object> fields(Failure failure, @Nullable Integer shard) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        if (shard != null) {
+            fields.put("shard", shard.longValue());
+        }
         fields.put("file", failure.file());
         fields.put("offset", failure.offset());
         fields.put("height", failure.height() < 0 ? null : failure.height());

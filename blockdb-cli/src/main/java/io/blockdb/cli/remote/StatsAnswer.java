@@ -85,6 +85,21 @@ final class StatsAnswer {
                 operations.number("pending_erasures"),
                 storage.texts("recovery"),
                 options);
-        return new Figures(stats, storage.has("signed_at") ? (Long) storage.number("signed_at") : null, null);
+        return new Figures(
+                stats, storage.has("signed_at") ? (Long) storage.number("signed_at") : null, null, shards(answer));
+    }
+
+    private static List<Figures.Shard> shards(Fields answer) throws IOException {
+        List<Figures.Shard> shards = new ArrayList<>();
+        for (Fields each : answer.has("shards") ? answer.objects("shards") : List.<Fields>of()) {
+            shards.add(new Figures.Shard(
+                    each.number("shard"),
+                    each.text("ledger_id"),
+                    each.textOrNull("node_id"),
+                    each.number("blocks", 0),
+                    each.number("entries", 0),
+                    each.number("total_size_bytes", 0)));
+        }
+        return shards;
     }
 }

@@ -2,8 +2,10 @@ package io.blockdb.cli.remote;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Verification;
 import io.blockdb.client.wire.JsonTree;
 import io.blockdb.db.RootClaim;
+import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
@@ -13,10 +15,32 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** The request to verify a database, and its answer. */
-final class VerifyCall {
+public final class VerifyCall {
     private VerifyCall() {}
+
+    /** Makes a server verify its ledger, or all shards of its cluster. */
+    public static Verification ask(RemoteDatabase server, VerifyScope scope) throws IOException {
+        Fields found = server.fields(of(scope));
+        VerifyReport total = report(found);
+        List<ShardReport> shards = new ArrayList<>();
+        for (Fields each : objects(found, "shards")) {
+            int shard = (int) each.number("shard");
+            List<Fields> places = objects(found, "failures");
+            List<Failure> failures = IntStream.range(0, places.size())
+                    .filter(i -> places.get(i).number("shard", -1) == shard)
+                    .mapToObj(total.failures()::get)
+                    .toList();
+            shards.add(new ShardReport(shard, each.text("ledger_id"), each.text("node_id"), report(each, failures)));
+        }
+        return new Verification(total, shards);
+    }
+
+    private static List<Fields> objects(Fields found, String name) throws IOException {
+        return found.has(name) ? found.objects(name) : List.of();
+    }
 
     /** The request. */
     static Call of(VerifyScope scope) throws IOException {
@@ -65,13 +89,17 @@ final class VerifyCall {
 
     /** Reads the report. */
     static VerifyReport report(Fields found) throws IOException {
+        return report(found, failures(found, "failures"));
+    }
+
+    private static VerifyReport report(Fields found, List<Failure> failures) throws IOException {
         return new VerifyReport(
                 found.number("blocks_verified"),
                 found.number("entries_verified"),
                 found.number("bytes_verified", 0),
                 found.number("verification_time_ms") * 1000,
                 found.truth("direct_reads"),
-                failures(found, "failures"),
+                failures,
                 found.number("failures_omitted", 0),
                 found.texts("notes"));
     }
@@ -79,7 +107,7 @@ final class VerifyCall {
     /** The failures in an array; empty if there is no array. */
     static List<Failure> failures(Fields found, String name) throws IOException {
         List<Failure> failures = new ArrayList<>();
-        for (Fields each : found.has(name) ? found.objects(name) : List.<Fields>of()) {
+        for (Fields each : objects(found, name)) {
             String table = each.textOrNull("table");
             failures.add(new Failure(
                     each.text("file"),

@@ -473,7 +473,8 @@ class RemoteTest {
                 List.of(
                         "POST /cluster/add {\"node_id\":\"node4\",\"address\":\"10.0.0.4:8080\"}",
                         "DELETE /cluster/remove/node4",
-                        "DELETE /cluster/remove/node9"),
+                        "DELETE /cluster/remove/node9",
+                        "GET /cluster/status"),
                 server.asked().stream().map(Asked::toString).toList());
     }
 

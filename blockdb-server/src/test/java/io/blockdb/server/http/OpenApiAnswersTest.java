@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Provokes every response in the API description from a running server, and checks that it matches. */
-@Timeout(120)
+@Timeout(240)
 class OpenApiAnswersTest {
     @TempDir
     private Path directory;

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class TrialServer implements AutoCloseable {
     /** Methods that concern the node itself, not its database. */
     private static final Set<String> OF_ITSELF =
-            Set.of("status", "cluster", "close", "ledgerId", "openings", "nodeId", "leaderId", "answerWith");
+            Set.of("shards", "status", "cluster", "close", "ledgerId", "openings", "nodeId", "leaderId", "answerWith");
 
     private static final Set<String> WRITES =
             Set.of("write", "commit", "createTable", "alterTable", "createIndex", "deleteIndex", "erase", "rotateKey");

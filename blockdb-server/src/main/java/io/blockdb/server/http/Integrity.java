@@ -1,6 +1,5 @@
 package io.blockdb.server.http;
 
-import io.blockdb.cli.Failure;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Scrub;
 import io.blockdb.db.VerifyReport;

@@ -21,7 +21,9 @@ import org.apache.ratis.server.RaftServer;
  */
 final class CurrentReads {
 
-    private final Group group;
+    private static final long IDLE_MILLIS = 10_000;
+
+private final Group group;
     private final Channels channels;
     private final Proposer proposer;
     private final long patienceMillis;
@@ -50,6 +52,13 @@ final class CurrentReads {
     /** As {@link ReadRounds#lagMillis}. */
     long lagMillis() {
         return rounds.lagMillis();
+    }
+
+    /** Keeps {@link #lagMillis} meaningful on a member that nobody reads from. Called every second. */
+    void upkeep() {
+        if (rounds.lagMillis() > IDLE_MILLIS && group.leader() != null) {
+            CompletableFuture<Void> unused = rounds.awaitCurrent();
+        }
     }
 
     /** Readers see the log up to an index. */
@@ -81,7 +90,7 @@ final class CurrentReads {
         boolean settled = own.configuration() == members.getLogEntryIndex()
                 && own.configuration() <= committed
                 && members.getPreviousPeers().isEmpty();
-        if (leader == null || !settled || peers.size() < 2) {
+        if (leader == null || !settled) {
             return proposer.proposeNothing();
         }
         CompletableFuture<Void> reached = new CompletableFuture<>();

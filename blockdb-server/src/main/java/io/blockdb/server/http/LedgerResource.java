@@ -173,6 +173,7 @@ final class LedgerResource {
     }
 
     private void rotate(Context ctx) throws IOException {
+        Ledgers.check(ctx, node);
         JsonBody body = JsonBody.of(ctx, "lost");
         KeyRotation rotation;
         try {

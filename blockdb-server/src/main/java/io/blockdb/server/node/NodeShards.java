@@ -90,6 +90,12 @@ public final class NodeShards {
         return "";
     }
 
+    /** The replicas, also while this member waits for a majority or was removed. Null unless they are open. */
+    @Nullable
+    Replicas running() {
+        return created.isDone() && !member.isStopped() ? created.join().replicas() : null;
+    }
+
     void close() throws IOException {
         created.join().replicas().close();
     }

@@ -51,10 +51,8 @@ public record ShardStatus(
     }
 
     private static List<ShardStatus> all(NodeShards shards, Function<Replicas, Census> source) {
-        Replicas replicas;
-        try {
-            replicas = shards.all().replicas();
-        } catch (UnavailableException e) {
+        Replicas replicas = shards.running();
+        if (replicas == null) {
             return List.of();
         }
         Census census = source.apply(replicas);

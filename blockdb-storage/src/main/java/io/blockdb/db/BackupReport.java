@@ -1,6 +1,9 @@
 package io.blockdb.db;
 
 import io.blockdb.base.LedgerId;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The result of a backup.
@@ -18,6 +21,7 @@ import io.blockdb.base.LedgerId;
  *     previous one copied them
  * @param withKeys whether the backup contains private keys
  * @param recorded whether the database remembers the backup; it cannot if it is open read-only
+ * @param shards the report of each shard; empty for a database with one ledger
  */
 public record BackupReport(
         LedgerId ledgerId,
@@ -31,4 +35,66 @@ public record BackupReport(
         long bytesCopied,
         long erasedKept,
         boolean withKeys,
-        boolean recorded) {}
+        boolean recorded,
+        List<BackupReport> shards) {
+    /** Copies the list. */
+    public BackupReport {
+        shards = List.copyOf(shards);
+    }
+
+    /** The report of one ledger. */
+    public BackupReport(
+            LedgerId ledgerId,
+            long blocks,
+            long entries,
+            long checkpointSize,
+            String notSigned,
+            int filesKept,
+            int filesLinked,
+            int filesCopied,
+            long bytesCopied,
+            long erasedKept,
+            boolean withKeys,
+            boolean recorded) {
+        this(
+                ledgerId,
+                blocks,
+                entries,
+                checkpointSize,
+                notSigned,
+                filesKept,
+                filesLinked,
+                filesCopied,
+                bytesCopied,
+                erasedKept,
+                withKeys,
+                recorded,
+                List.of());
+    }
+
+    /** The report of all shards. It has the sums of their numbers, and the id of shard 0. */
+    public static BackupReport ofShards(List<BackupReport> shards) {
+        return new BackupReport(
+                shards.get(0).ledgerId,
+                shards.stream().mapToLong(BackupReport::blocks).sum(),
+                shards.stream().mapToLong(BackupReport::entries).sum(),
+                shards.stream().mapToLong(BackupReport::checkpointSize).sum(),
+                IntStream.range(0, shards.size())
+                        .filter(shard -> !shards.get(shard).notSigned.isEmpty())
+                        .mapToObj(shard -> "shard " + shard + ": " + shards.get(shard).notSigned)
+                        .collect(Collectors.joining("; ")),
+                shards.stream().mapToInt(BackupReport::filesKept).sum(),
+                shards.stream().mapToInt(BackupReport::filesLinked).sum(),
+                shards.stream().mapToInt(BackupReport::filesCopied).sum(),
+                shards.stream().mapToLong(BackupReport::bytesCopied).sum(),
+                shards.stream().mapToLong(BackupReport::erasedKept).sum(),
+                shards.stream().anyMatch(BackupReport::withKeys),
+                shards.stream().allMatch(BackupReport::recorded),
+                shards);
+    }
+
+    /** The heights at which the shards end, such as {@code 12.40.7}. Empty without shards. */
+    public String cut() {
+        return shards.stream().map(shard -> Long.toString(shard.blocks - 1)).collect(Collectors.joining("."));
+    }
+}

@@ -759,6 +759,12 @@ public final class BlockDb implements AutoCloseable {
         }
     }
 
+    /** What a member of a cluster with shards needs for a backup of all of them. */
+    public ShardBackups shardBackups() {
+        checkOpen();
+        return new ShardBackups(directory.root(), options, open, signing);
+    }
+
     private BackupReport copyTo(Path target, BackupOptions how, CopyProgress progress) throws IOException {
         return new Backup(directory, options, open, how, progress).run(target, signing::checkpoint, signing::newest);
     }

@@ -1,9 +1,12 @@
 package io.blockdb.db;
 
 import io.blockdb.db.copies.BackupRestore;
+import io.blockdb.db.copies.CutRestore;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Creates databases from backups. */
@@ -33,5 +36,28 @@ public final class Restore {
                         (root, how) -> BlockDb.open(root, how).close(),
                         progress)
                 .run();
+    }
+
+    /** Whether a directory is a backup of a cluster with shards, finished or not. */
+    public static boolean hasShards(Path backup, Options options) throws IOException {
+        return CutRestore.hasShards(options.environment().fileSystem(), backup);
+    }
+
+    /**
+     * As {@link #restore}, for a backup of all shards. The directory gets shard 0, and {@code shards/N} in it gets shard N.
+     *
+     * @param trusted a verifier for each ledger, or none at all
+     * @return by shard
+     */
+    public static List<RestoreReport> restoreShards(
+            Path backup, Path directory, Options options, List<CheckpointVerifier> trusted, CopyProgress progress)
+            throws IOException {
+        return new CutRestore(backup, directory, options, trusted, Restore::layout, progress).run();
+    }
+
+    private static @Nullable ShardLayout layout(Path directory, Options options) throws IOException {
+        try (BlockDb db = BlockDb.open(directory, options)) {
+            return db.shard().layout();
+        }
     }
 }

@@ -103,12 +103,7 @@ public final class Backup {
      * @throws BackupRefusedException if the directory holds anything but a backup of this ledger
      */
     public BackupReport run(Path directory, Checkpoints current, Checkpoints newest) throws IOException {
-        Path target = directory.toAbsolutePath().normalize();
-        Path own = source.root().toAbsolutePath().normalize();
-        if (target.startsWith(own) || own.startsWith(target)) {
-            throw new IllegalArgumentException(
-                    directory + " and " + source.root() + ": a backup needs its own directory");
-        }
+        Path target = outside(source.root(), directory);
         CorruptionException damage = open.damage();
         if (damage != null) {
             throw damage;
@@ -117,6 +112,20 @@ public final class Backup {
         try (DataDirectory copy = DataDirectory.open(fileSystem, target, false, true)) {
             return run(copy, current, newest);
         }
+    }
+
+    /**
+     * The absolute path of a backup.
+     *
+     * @throws IllegalArgumentException if it contains the database, or is inside it
+     */
+    public static Path outside(Path database, Path directory) {
+        Path target = directory.toAbsolutePath().normalize();
+        Path own = database.toAbsolutePath().normalize();
+        if (target.startsWith(own) || own.startsWith(target)) {
+            throw new IllegalArgumentException(directory + " and " + database + ": a backup needs its own directory");
+        }
+        return target;
     }
 
     /** Throws if the target holds anything but a backup of this ledger. Changes nothing. */

@@ -78,38 +78,60 @@ public final class BackupRestore {
     }
 
     public RestoreReport run() throws IOException {
+        Path temporary = begin();
+        RestoreReport report;
+        try (DataDirectory from = DataDirectory.open(fileSystem, backup, true, false)) {
+            BackupFormat.Content content = content(from.root());
+            report = copy(from, temporary, content, checkpoint(from.root(), content));
+        }
+        finish(temporary);
+        return report;
+    }
+
+    /** Checks the target, and returns the temporary directory. */
+    Path begin() throws IOException {
         if (target.startsWith(backup) || backup.startsWith(target)) {
             throw new IllegalArgumentException(
                     target + " and " + backup + ": the restored database needs its own directory");
         }
-        boolean there = fileSystem.exists(target);
-        if (there
+        if (fileSystem.exists(target)
                 && (!fileSystem.isDirectory(target) || !fileSystem.list(target).isEmpty())) {
             throw new BackupRefusedException(
                     target + " exists and is not empty; restore the backup into a new directory");
         }
-        Path parent = Objects.requireNonNull(target.getParent());
-        Path temporary = parent.resolve(target.getFileName() + ENDING);
+        return target.resolveSibling(target.getFileName() + ENDING);
+    }
+
+    /** Copies one ledger into a temporary directory, proves it, and builds its index. */
+    RestoreReport copy(
+            DataDirectory from, Path temporary, BackupFormat.Content content, @Nullable Checkpoint checkpoint)
+            throws IOException {
+        if (checkpoint == null && trusted != null) {
+            throw new BackupRefusedException(
+                    from.root()
+                            + " has no checkpoint, because none could be signed when it was made; so it cannot be proved with keys");
+        }
+        checkTemporary(temporary);
         RestoreReport report;
-        try (DataDirectory from = DataDirectory.open(fileSystem, backup, true, false)) {
-            BackupFormat.Content content = content(from.root());
-            checkTemporary(temporary);
-            try (DataDirectory to = DataDirectory.open(fileSystem, temporary, false, true)) {
-                prepare(to.root(), content);
-                report = restore(from, to, content);
-            } catch (CorruptionException | DivergedException e) {
-                throw new BackupRefusedException(backup + " cannot be proved: " + e.getMessage(), e);
-            }
+        try (DataDirectory to = DataDirectory.open(fileSystem, temporary, false, true)) {
+            prepare(to.root(), content);
+            report = restore(from, to, content, checkpoint);
+        } catch (CorruptionException | DivergedException e) {
+            throw new BackupRefusedException(from.root() + " cannot be proved: " + e.getMessage(), e);
         }
         opener.openAndClose(temporary, options.withCheckpointAtClose(false));
-        if (there) {
+        return report;
+    }
+
+    /** Gives the temporary directory the name of the target. */
+    void finish(Path temporary) throws IOException {
+        if (fileSystem.exists(target)) {
             fileSystem.delete(target);
         }
         fileSystem.rename(temporary, target);
-        fileSystem.syncDirectory(parent);
+        fileSystem.syncDirectory(Objects.requireNonNull(target.getParent()));
         fileSystem.delete(target.resolve(BackupFormat.PART_NAME));
         fileSystem.syncDirectory(target);
-        return report;
     }
 
     private BackupFormat.Content content(Path root) throws IOException {
@@ -150,7 +172,7 @@ public final class BackupRestore {
         BackupFormat.write(fileSystem, temporary, BackupFormat.PART_NAME, content);
         Set<String> wanted = new HashSet<>();
         content.files().forEach(file -> wanted.add(file.name()));
-        for (String directory : List.of("ledger", "index", "keys", "tree")) {
+        for (String directory : List.of("ledger", "index", "keys", "tree", "shards")) {
             deleteBelow(temporary.resolve(directory), directory, wanted);
         }
     }
@@ -171,9 +193,9 @@ public final class BackupRestore {
         }
     }
 
-    private RestoreReport restore(DataDirectory from, DataDirectory to, BackupFormat.Content content)
+    private RestoreReport restore(
+            DataDirectory from, DataDirectory to, BackupFormat.Content content, @Nullable Checkpoint checkpoint)
             throws IOException {
-        Checkpoint checkpoint = checkpoint(from.root(), content);
         long ledgerBytes = content.files().stream()
                 .filter(file -> file.name().startsWith("ledger/"))
                 .mapToLong(BackupFormat.File::size)
@@ -199,7 +221,7 @@ public final class BackupRestore {
             proof.run(ledger, this::progress);
         }
         if (checkpoint != null) {
-            check(checkpoint, proof, content);
+            check(from.root(), checkpoint, proof, content);
             copies.write(AnchorFormat.signed(checkpoint), to.keys().resolve(AnchorFormat.FILE_NAME));
         }
         if (content.keys()) {
@@ -234,11 +256,6 @@ public final class BackupRestore {
     private @Nullable Checkpoint checkpoint(Path root, BackupFormat.Content content) throws IOException {
         Path path = root.resolve(BackupFormat.CHECKPOINT_NAME);
         if (!content.checkpoint()) {
-            if (trusted != null) {
-                throw new BackupRefusedException(
-                        root
-                                + " has no checkpoint, because none could be signed when it was made; so it cannot be proved with keys");
-            }
             return null;
         }
         if (!fileSystem.exists(path)) {
@@ -256,9 +273,9 @@ public final class BackupRestore {
         }
     }
 
-    private void check(Checkpoint checkpoint, LedgerProof proof, BackupFormat.Content content)
+    private void check(Path root, Checkpoint checkpoint, LedgerProof proof, BackupFormat.Content content)
             throws BackupRefusedException {
-        String where = backup + " cannot be proved: ";
+        String where = root + " cannot be proved: ";
         if (!checkpoint.origin().ledgerId().equals(content.ledgerId())) {
             throw new BackupRefusedException(where + "the checkpoint belongs to ledger "
                     + checkpoint.origin().ledgerId() + ", but the blocks belong to " + content.ledgerId());

@@ -13,6 +13,8 @@ import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +24,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The format of {@code BACKUP}, the file that describes a backup. It is written last and atomically, under a temporary
@@ -41,6 +44,9 @@ import java.util.zip.CRC32C;
  * microseconds since the Unix epoch. {@code checkpoint} tells whether there is a file {@code CHECKPOINT}, {@code keys}
  * whether the backup contains private keys. The checksum covers the two lines before it.
  *
+ * <p>A backup of all shards has the file {@code CUT} instead. Its second line has an item for each shard: {@code
+ * [{"ledger":{…},"note":"…"},…]}. These are the object above, and the signed checkpoint or null.
+ *
  * <p>History: version 1, BlockDB 0.1.
  */
 public final class BackupFormat {
@@ -50,6 +56,9 @@ public final class BackupFormat {
 
     /** Name of the file with the signed checkpoint. */
     public static final String CHECKPOINT_NAME = "CHECKPOINT";
+
+    /** Name of the file that describes a backup of all shards. */
+    public static final String CUT_NAME = "CUT";
 
     private static final String FIRST = "BlockDB backup ";
     private static final int VERSION = 1;
@@ -79,9 +88,69 @@ public final class BackupFormat {
     public record Content(
             LedgerId ledgerId, LedgerPoint head, long timeMicros, boolean checkpoint, boolean keys, List<File> files) {}
 
+    /**
+     * One ledger in a backup of all shards.
+     *
+     * @param ledger its description. Its files may continue after the head
+     * @param checkpoint what proves it, or null
+     */
+    public record Shard(Content ledger, @Nullable Checkpoint checkpoint) {}
+
+    private interface Encoder {
+        void write(JsonGenerator out) throws IOException;
+    }
+
+    private interface Decoder<T> {
+        T read(JsonParser in) throws IOException, MalformedException;
+    }
+
+    /** Writes the description of all shards, replacing an existing one, and syncs it. */
+    public static void writeCut(FileSystem fileSystem, Path directory, List<Shard> shards) throws IOException {
+        replace(fileSystem, directory, CUT_NAME, encode(out -> {
+            out.writeStartArray();
+            for (Shard shard : shards) {
+                out.writeStartObject();
+                out.writeFieldName("ledger");
+                describe(out, shard.ledger);
+                out.writeStringField("note", shard.checkpoint == null ? null : shard.checkpoint.note());
+                out.writeEndObject();
+            }
+            out.writeEndArray();
+        }));
+    }
+
+    /** As {@link #read}, for the description of all shards. */
+    public static List<Shard> readCut(FileSystem fileSystem, Path directory) throws IOException {
+        return decode(fileSystem, directory, CUT_NAME, in -> {
+            List<Shard> shards = new ArrayList<>();
+            in.nextToken();
+            while (in.nextToken() == JsonToken.START_OBJECT) {
+                expectField(in, "ledger");
+                Content ledger = parse(CUT_NAME, in);
+                expectField(in, "note");
+                String note = in.nextTextValue();
+                shards.add(new Shard(ledger, note == null ? null : Checkpoint.parse(note)));
+                in.nextToken();
+            }
+            if (shards.isEmpty()) {
+                throw new MalformedException("it names no shard");
+            }
+            return shards;
+        });
+    }
+
+    private static void expectField(JsonParser in, String field) throws IOException, MalformedException {
+        if (!field.equals(in.nextFieldName())) {
+            throw new MalformedException("expected the field '" + field + "', found '" + in.getText() + "'");
+        }
+    }
+
     /** Writes the description under a name, replacing an existing file, and syncs it. */
     public static void write(FileSystem fileSystem, Path directory, String name, Content content) throws IOException {
-        byte[] bytes = encode(content);
+        replace(fileSystem, directory, name, encode(out -> describe(out, content)));
+    }
+
+    private static void replace(FileSystem fileSystem, Path directory, String name, byte[] bytes) throws IOException {
         Path temporary = directory.resolve(TEMPORARY_NAME);
         if (fileSystem.exists(temporary)) {
             fileSystem.delete(temporary);
@@ -94,32 +163,36 @@ public final class BackupFormat {
         fileSystem.syncDirectory(directory);
     }
 
-    private static byte[] encode(Content content) throws IOException {
-        ByteWriter head = new ByteWriter(LedgerPoint.ENCODED_LENGTH);
-        content.head().encode(head);
+    private static byte[] encode(Encoder json) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         bytes.writeBytes((FIRST + VERSION + "\n").getBytes(StandardCharsets.UTF_8));
         try (JsonGenerator out = JSON.createGenerator(bytes)) {
             out.disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
-            out.writeStartObject();
-            out.writeStringField("ledger_id", content.ledgerId().toString());
-            out.writeStringField("head", HexFormat.of().formatHex(head.toBytes()));
-            out.writeNumberField("time", content.timeMicros());
-            out.writeBooleanField("checkpoint", content.checkpoint());
-            out.writeBooleanField("keys", content.keys());
-            out.writeArrayFieldStart("files");
-            for (File file : content.files()) {
-                out.writeStartObject();
-                out.writeStringField("name", file.name());
-                out.writeNumberField("size", file.size());
-                out.writeEndObject();
-            }
-            out.writeEndArray();
-            out.writeEndObject();
+            json.write(out);
         }
         bytes.write('\n');
         bytes.writeBytes((checksum(bytes.toByteArray(), bytes.size()) + "\n").getBytes(StandardCharsets.UTF_8));
         return bytes.toByteArray();
+    }
+
+    private static void describe(JsonGenerator out, Content content) throws IOException {
+        ByteWriter head = new ByteWriter(LedgerPoint.ENCODED_LENGTH);
+        content.head().encode(head);
+        out.writeStartObject();
+        out.writeStringField("ledger_id", content.ledgerId().toString());
+        out.writeStringField("head", HexFormat.of().formatHex(head.toBytes()));
+        out.writeNumberField("time", content.timeMicros());
+        out.writeBooleanField("checkpoint", content.checkpoint());
+        out.writeBooleanField("keys", content.keys());
+        out.writeArrayFieldStart("files");
+        for (File file : content.files()) {
+            out.writeStartObject();
+            out.writeStringField("name", file.name());
+            out.writeNumberField("size", file.size());
+            out.writeEndObject();
+        }
+        out.writeEndArray();
+        out.writeEndObject();
     }
 
     private static String checksum(byte[] bytes, int length) {
@@ -135,6 +208,11 @@ public final class BackupFormat {
      * @throws UnsupportedFormatException if a newer version wrote it
      */
     public static Content read(FileSystem fileSystem, Path directory, String name) throws IOException {
+        return decode(fileSystem, directory, name, in -> parse(name, in));
+    }
+
+    private static <T> T decode(FileSystem fileSystem, Path directory, String name, Decoder<T> json)
+            throws IOException {
         Path path = directory.resolve(name);
         byte[] bytes;
         int length;
@@ -156,34 +234,32 @@ public final class BackupFormat {
             throw new UnsupportedFormatException(
                     name + ": '" + lines[0] + "' was written by a newer version; this one reads version " + VERSION);
         }
-        try {
-            return parse(name, lines[1]);
-        } catch (IllegalArgumentException e) {
+        try (JsonParser in = JSON.createParser(lines[1])) {
+            return json.read(in);
+        } catch (IllegalArgumentException | MalformedException e) {
             throw new CorruptionException(name, 0, length, "does not parse: " + e.getMessage(), e);
         }
     }
 
-    private static Content parse(String name, String json) throws IOException {
+    private static Content parse(String name, JsonParser in) throws IOException {
         LedgerId id = null;
         LedgerPoint head = null;
         long time = 0;
         boolean checkpoint = false;
         boolean keys = false;
         List<File> files = new ArrayList<>();
-        try (JsonParser in = JSON.createParser(json)) {
+        in.nextToken();
+        while (in.nextToken() == JsonToken.FIELD_NAME) {
+            String field = in.currentName();
             in.nextToken();
-            while (in.nextToken() == JsonToken.FIELD_NAME) {
-                String field = in.currentName();
-                in.nextToken();
-                switch (field) {
-                    case "ledger_id" -> id = LedgerId.parse(in.getText());
-                    case "head" -> head = point(name, in.getText());
-                    case "time" -> time = in.getLongValue();
-                    case "checkpoint" -> checkpoint = in.getBooleanValue();
-                    case "keys" -> keys = in.getBooleanValue();
-                    case "files" -> files(in, files);
-                    default -> throw new CorruptionException(name, 0, 0, "unknown field '" + field + "'");
-                }
+            switch (field) {
+                case "ledger_id" -> id = LedgerId.parse(in.getText());
+                case "head" -> head = point(name, in.getText());
+                case "time" -> time = in.getLongValue();
+                case "checkpoint" -> checkpoint = in.getBooleanValue();
+                case "keys" -> keys = in.getBooleanValue();
+                case "files" -> files(in, files);
+                default -> throw new CorruptionException(name, 0, 0, "unknown field '" + field + "'");
             }
         }
         if (id == null || head == null) {

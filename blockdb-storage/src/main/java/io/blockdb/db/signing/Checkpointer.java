@@ -237,20 +237,25 @@ final class Checkpointer {
      */
     Checkpoint cosign(Checkpoint other) throws IOException {
         requireExtends(other);
-        LedgerPoint end = ledger.pointAt(other.treeSize());
+        return checkpointOf(other.treeSize(), other.root());
+    }
+
+    /** Signs exactly the first blocks, which have this root. */
+    Checkpoint checkpointOf(long blocks, Hash root) throws IOException {
+        LedgerPoint end = ledger.pointAt(blocks);
         Signed signed;
         do {
             signed = step(end);
         } while (signed == null);
         Checkpoint own = signed.checkpoint();
-        if (own.treeSize() == other.treeSize()) {
+        if (own.treeSize() == blocks) {
             return own;
         }
         // The anchor has a newer checkpoint already, so this one needs no record: it says nothing that the newer one
         // does not.
         LedgerKeys keys = keys();
         KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, own);
-        return Checkpoint.sign(keys.origin(), other.treeSize(), other.root(), List.of(chosen.secret()));
+        return Checkpoint.sign(keys.origin(), blocks, root, List.of(chosen.secret()));
     }
 
     /**

@@ -13,6 +13,7 @@ import io.blockdb.db.index.OpenLedger;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -190,6 +191,25 @@ public final class Signing {
     public Checkpoint cosign(Checkpoint other) throws IOException {
         requireReplication();
         return checkpointer.cosign(other);
+    }
+
+    /**
+     * A checkpoint of exactly the first blocks, signed by a key that they name.
+     *
+     * @throws CannotSignException if this node has no such key
+     */
+    public Checkpoint checkpointOf(long blocks) throws IOException {
+        requireReplication();
+        Checkpoint signed =
+                checkpointer.checkpointOf(blocks, open.ledger().tree().rootAt(blocks));
+        List<VerifierKey> named = keys().stream()
+                .filter(key -> key.height() < blocks)
+                .map(LedgerKey::key)
+                .toList();
+        if (Signatures.problem(signed, named) != null) {
+            throw new CannotSignException("the signing key is newer than block " + (blocks - 1) + "; try again");
+        }
+        return signed;
     }
 
     /** Ends the thread that signs, so that the database can be closed. */

@@ -1,0 +1,87 @@
+package io.blockdb.db;
+
+import io.blockdb.db.copies.Backup;
+import io.blockdb.db.copies.CutBackup;
+import io.blockdb.db.format.KnownBackups;
+import io.blockdb.db.index.OpenLedger;
+import io.blockdb.db.signing.Signing;
+import io.blockdb.io.Environment;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.proof.Checkpoint;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The work of one replica for backups of all shards. It supplies its own blocks, and it can write such a backup.
+ *
+ * <p>Threading: any thread.
+ */
+public final class ShardBackups implements BackupSource {
+    private static final int PAGE_BYTES = 2 << 20;
+
+    private final Path root;
+    private final Options options;
+    private final OpenLedger open;
+    private final Signing signing;
+
+    ShardBackups(Path root, Options options, OpenLedger open, Signing signing) {
+        this.root = root;
+        this.options = options;
+        this.open = open;
+        this.signing = signing;
+    }
+
+    /**
+     * Makes or updates a backup of all shards at one closed cut. After a failure the directory is still the earlier backup.
+     *
+     * @param sources by shard
+     * @throws BackupRefusedException if the directory holds anything but a backup of these ledgers
+     */
+    public BackupReport write(Path directory, List<BackupSource> sources, Cuts cuts) throws IOException {
+        return new CutBackup(Backup.outside(root, directory), options, sources).run(cuts);
+    }
+
+    @Override
+    public Signed announce(String directory, long blocks) throws IOException {
+        Environment environment = options.environment();
+        KnownBackups.record(
+                environment.fileSystem(),
+                root,
+                new KnownBackups.Known(Path.of(directory), environment.clock().micros(), blocks - 1));
+        try {
+            return new Signed(signing.checkpointOf(blocks).note(), "");
+        } catch (CannotSignException e) {
+            return new Signed(olderNote(blocks), String.valueOf(e.getMessage()));
+        }
+    }
+
+    private @Nullable String olderNote(long blocks) throws IOException {
+        try {
+            Checkpoint newest = signing.newest();
+            return newest == null || newest.treeSize() > blocks ? null : newest.note();
+        } catch (CannotSignException unknown) {
+            return null;
+        }
+    }
+
+    @Override
+    public List<byte[]> frames(long from, long end) throws IOException {
+        List<byte[]> frames = new ArrayList<>();
+        try (LedgerCursor cursor = open.blocksFrom(from)) {
+            for (long height = from, bytes = 0; height < end && bytes < PAGE_BYTES; height++) {
+                LedgerBlock block = cursor.next();
+                if (block == null) {
+                    throw new EOFException(root + " has " + height + " blocks, expected " + end);
+                }
+                frames.add(block.array());
+                bytes += block.frameLength();
+            }
+        }
+        return frames;
+    }
+}

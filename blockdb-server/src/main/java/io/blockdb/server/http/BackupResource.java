@@ -1,9 +1,11 @@
 package io.blockdb.server.http;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BackupReport;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -27,6 +29,7 @@ public final class BackupResource {
 
     private final Node node;
     private final @Nullable Path directory;
+    private final @Nullable ClusterBackup ofShards;
     private final AtomicBoolean running = new AtomicBoolean();
 
     /**
@@ -35,6 +38,8 @@ public final class BackupResource {
     public BackupResource(Node node, @Nullable Path directory) {
         this.node = node;
         this.directory = directory;
+        NodeShards shards = node.shards();
+        this.ofShards = shards == null ? null : new ClusterBackup(shards);
     }
 
     /** Its routes. */
@@ -61,7 +66,12 @@ public final class BackupResource {
         try {
             Files.createDirectories(parent);
             Path target = parent.resolve(name).toAbsolutePath().normalize();
-            answer(ctx, target, node.database().backup(target, BackupOptions.DEFAULT, (done, total) -> {}));
+            answer(
+                    ctx,
+                    target,
+                    ofShards != null
+                            ? ofShards.write(target)
+                            : node.database().backup(target, BackupOptions.DEFAULT, (done, total) -> {}));
         } catch (BackupRefusedException e) {
             throw new Problem(Problem.Kind.CONFLICT, String.valueOf(e.getMessage()));
         } finally {
@@ -72,18 +82,33 @@ public final class BackupResource {
     private static void answer(Context ctx, Path target, BackupReport report) {
         ctx.contentType("application/json").result(Json.success(json -> {
             json.writeStringField("directory", target.toString());
-            json.writeStringField("ledger_id", report.ledgerId().toString());
-            json.writeNumberField("blocks", report.blocks());
-            json.writeNumberField("entries", report.entries());
-            json.writeNumberField("checkpoint_size", report.checkpointSize());
-            json.writeStringField("not_signed", report.notSigned());
-            json.writeNumberField("files_kept", report.filesKept());
-            json.writeNumberField("files_linked", report.filesLinked());
-            json.writeNumberField("files_copied", report.filesCopied());
-            json.writeNumberField("bytes_copied", report.bytesCopied());
-            json.writeNumberField("erased_kept", report.erasedKept());
-            json.writeBooleanField("with_keys", report.withKeys());
-            json.writeBooleanField("recorded", report.recorded());
+            fields(json, report);
+            if (!report.shards().isEmpty()) {
+                json.writeStringField("cut", report.cut());
+                json.writeArrayFieldStart("shards");
+                for (int shard = 0; shard < report.shards().size(); shard++) {
+                    json.writeStartObject();
+                    json.writeNumberField("shard", shard);
+                    fields(json, report.shards().get(shard));
+                    json.writeEndObject();
+                }
+                json.writeEndArray();
+            }
         }));
+    }
+
+    private static void fields(JsonGenerator json, BackupReport report) throws IOException {
+        json.writeStringField("ledger_id", report.ledgerId().toString());
+        json.writeNumberField("blocks", report.blocks());
+        json.writeNumberField("entries", report.entries());
+        json.writeNumberField("checkpoint_size", report.checkpointSize());
+        json.writeStringField("not_signed", report.notSigned());
+        json.writeNumberField("files_kept", report.filesKept());
+        json.writeNumberField("files_linked", report.filesLinked());
+        json.writeNumberField("files_copied", report.filesCopied());
+        json.writeNumberField("bytes_copied", report.bytesCopied());
+        json.writeNumberField("erased_kept", report.erasedKept());
+        json.writeBooleanField("with_keys", report.withKeys());
+        json.writeBooleanField("recorded", report.recorded());
     }
 }

@@ -14,6 +14,7 @@ import io.blockdb.db.BackupReport;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -37,7 +38,7 @@ import picocli.CommandLine.Parameters;
             "",
             "A backup can be read like a database: blockdb-cli -d DIR get KEY, verify or export. 'restore' makes",
             "a new database from it. With --url the server writes the backup, and DIR is a name in the server's",
-            "backup_dir.",
+            "backup_dir. A cluster with shards writes one backup of all of them, with a directory for each.",
             "",
             "Examples:",
             "  blockdb-cli backup /mnt/backup/blockdb",
@@ -58,6 +59,10 @@ final class BackupCommand extends BaseCommand {
             Column.number("erased_kept", ""),
             Column.flag("with_keys", ""),
             Column.flag("recorded", ""));
+
+    /** What shards add to {@link #COLUMNS}. */
+    private static final List<Column> OF_SHARDS =
+            List.of(Column.text("cut", ""), new Column("shards", "", Column.Kind.OBJECT));
 
     @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty directory, or an earlier backup.")
     private Path directory;
@@ -134,23 +139,7 @@ final class BackupCommand extends BaseCommand {
 
     private void print(BackupReport report, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
-            try (Rows rows = Rows.object(out(), COLUMNS, false)) {
-                rows.add(
-                        root().remote()
-                                ? directory.toString()
-                                : directory.toAbsolutePath().normalize().toString(),
-                        report.ledgerId().toString(),
-                        report.blocks(),
-                        report.entries(),
-                        report.checkpointSize(),
-                        (long) report.filesKept(),
-                        (long) report.filesLinked(),
-                        (long) report.filesCopied(),
-                        report.bytesCopied(),
-                        report.erasedKept(),
-                        report.withKeys(),
-                        report.recorded());
-            }
+            printJson(report);
             return;
         }
         out().line("Backed up %s with %s to %s"
@@ -164,12 +153,61 @@ final class BackupCommand extends BaseCommand {
                         Sizes.format(report.bytesCopied()),
                         Counts.format(report.filesLinked()),
                         Counts.format(report.filesKept())));
-        if (report.checkpointSize() > 0) {
+        if (!report.shards().isEmpty()) {
+            printShards(report);
+        } else if (report.checkpointSize() > 0) {
             out().line("  Its checkpoint covers %s of %s; %s"
                     .formatted(
                             Counts.format(report.checkpointSize()),
                             Counts.format(report.blocks(), "block"),
                             report.withKeys() ? "the private keys are included" : "private keys are not included"));
         }
+    }
+
+    private void printShards(BackupReport report) throws IOException {
+        out().line("  All shards end at cut " + report.cut() + "; private keys are not included");
+        for (int shard = 0; shard < report.shards().size(); shard++) {
+            BackupReport one = report.shards().get(shard);
+            out().line("  Shard %s, ledger %s: %s, %s signed"
+                    .formatted(
+                            shard,
+                            one.ledgerId(),
+                            Counts.format(one.blocks(), "block"),
+                            Counts.format(one.checkpointSize())));
+        }
+    }
+
+    private void printJson(BackupReport report) throws IOException {
+        List<Column> columns = new ArrayList<>(COLUMNS);
+        List<Object> cells = new ArrayList<>(
+                cells(root().remote() ? directory : directory.toAbsolutePath().normalize(), report));
+        if (!report.shards().isEmpty()) {
+            columns.addAll(OF_SHARDS);
+            cells.add(report.cut());
+            cells.add(ShardObjects.of(
+                    report.shards().size(),
+                    COLUMNS,
+                    shard -> cells(
+                            directory.resolve("shard-" + shard), report.shards().get(shard))));
+        }
+        try (Rows rows = Rows.object(out(), columns, false)) {
+            rows.add(cells.toArray());
+        }
+    }
+
+    private static List<Object> cells(Path directory, BackupReport report) {
+        return List.of(
+                directory.toString(),
+                report.ledgerId().toString(),
+                report.blocks(),
+                report.entries(),
+                report.checkpointSize(),
+                (long) report.filesKept(),
+                (long) report.filesLinked(),
+                (long) report.filesCopied(),
+                report.bytesCopied(),
+                report.erasedKept(),
+                report.withKeys(),
+                report.recorded());
     }
 }

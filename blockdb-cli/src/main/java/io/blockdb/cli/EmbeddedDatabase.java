@@ -43,9 +43,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EmbeddedDatabase implements Database {
     private final BlockDb db;
+    private final BeforeReading beforeReading;
+
+    /** Runs before keys or tables are read. */
+    interface BeforeReading {
+        void run() throws IOException;
+    }
 
     public EmbeddedDatabase(BlockDb db) {
+        this(db, () -> {});
+    }
+
+    EmbeddedDatabase(BlockDb db, BeforeReading beforeReading) {
         this.db = db;
+        this.beforeReading = beforeReading;
+    }
+
+    private BlockDb toRead() throws IOException {
+        beforeReading.run();
+        return db;
+    }
+
+    /** Only the cluster knows which shard gets a write. */
+    private BlockDb toWrite() throws IOException {
+        OneShard.refuse(db, "write");
+        return db;
     }
 
     /**
@@ -72,12 +94,12 @@ public final class EmbeddedDatabase implements Database {
 
     @Override
     public Commit write(WriteBatch batch) throws IOException {
-        return db.write(batch);
+        return toWrite().write(batch);
     }
 
     @Override
-    public OpenTransaction begin() {
-        return new EmbeddedTransaction(db.begin());
+    public OpenTransaction begin() throws IOException {
+        return new EmbeddedTransaction(toWrite().begin());
     }
 
     @Override
@@ -87,31 +109,32 @@ public final class EmbeddedDatabase implements Database {
 
     @Override
     public Commit createTable(TableName table, TablePolicy policy, boolean erasable) throws IOException {
-        return db.createTable(table, policy, erasable);
+        return toWrite().createTable(table, policy, erasable);
     }
 
     @Override
     public Commit alterTable(TableName table, boolean erasable) throws IOException {
-        return db.alterTable(table, erasable);
+        return toWrite().alterTable(table, erasable);
     }
 
     @Override
     public Commit createIndex(TableName table, String name, String fields, boolean unique, CopyProgress progress)
             throws IOException {
-        Commit commit =
-                unique ? db.createUniqueIndex(table, name, fields, "") : db.createIndex(table, name, fields, "");
+        Commit commit = unique
+                ? toWrite().createUniqueIndex(table, name, fields, "")
+                : toWrite().createIndex(table, name, fields, "");
         db.buildIndexes(progress);
         return commit;
     }
 
     @Override
     public Commit deleteIndex(TableName table, String name) throws IOException {
-        return db.deleteIndex(table, name, "");
+        return toWrite().deleteIndex(table, name, "");
     }
 
     @Override
     public List<IndexInfo> indexes() throws IOException {
-        return db.indexes();
+        return toRead().indexes();
     }
 
     @Override
@@ -125,7 +148,7 @@ public final class EmbeddedDatabase implements Database {
 
     @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
-        db.erasures(pendingOnly, visitor);
+        toRead().erasures(pendingOnly, visitor);
     }
 
     @Override
@@ -139,23 +162,23 @@ public final class EmbeddedDatabase implements Database {
     }
 
     @Override
-    public Moment now() {
-        return new EmbeddedMoment(db, db.snapshot());
+    public Moment now() throws IOException {
+        return new EmbeddedMoment(db, toRead().snapshot());
     }
 
     @Override
     public Moment at(long height) throws IOException {
-        return new EmbeddedMoment(db, db.snapshotAt(height));
+        return new EmbeddedMoment(db, toRead().snapshotAt(height));
     }
 
     @Override
     public Moment atTime(long micros) throws IOException {
-        return new EmbeddedMoment(db, db.snapshotAtTime(micros));
+        return new EmbeddedMoment(db, toRead().snapshotAtTime(micros));
     }
 
     @Override
     public List<TableInfo> tables() throws IOException {
-        return db.tables();
+        return toRead().tables();
     }
 
     @Override
@@ -222,6 +245,7 @@ public final class EmbeddedDatabase implements Database {
 
     @Override
     public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
+        OneShard.refuse(db, "back up all shards");
         return db.backup(directory, how, progress);
     }
 }

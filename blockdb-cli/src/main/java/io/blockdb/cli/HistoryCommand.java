@@ -73,6 +73,7 @@ final class HistoryCommand extends BaseCommand {
     }
 
     private boolean print(Database db, TableName name, byte[] bytes, OutputFormat format) throws IOException {
+        OneShard.note(db, name, messages());
         List<Found> revisions = db.now().history(name, bytes, true);
         if (revisions.isEmpty()) {
             UnknownTable.note(db, name, messages());

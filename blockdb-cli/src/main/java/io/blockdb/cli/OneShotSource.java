@@ -24,6 +24,7 @@ public final class OneShotSource implements DatabaseSource {
     private final Path directory;
     private final Options options;
     private final Messages messages;
+    private boolean shardNoted;
 
     OneShotSource(Path directory, Options options, Messages messages) {
         this.directory = directory;
@@ -77,13 +78,18 @@ public final class OneShotSource implements DatabaseSource {
 
     private <T> T with(Options how, Work<T> work) throws IOException {
         try (BlockDb db = BlockDb.open(directory, how)) {
-            report(db, messages);
-            return work.with(new EmbeddedDatabase(db));
+            reportRecovery(db, messages);
+            return work.with(new EmbeddedDatabase(db, () -> shardNoted = shardNoted || OneShard.note(db, messages)));
         }
     }
 
-    /** Prints what had to be recovered when the database was opened. */
-    public static void report(BlockDb db, Messages messages) {
+    /** Prints what had to be recovered when the database was opened, and whether it is only one shard. */
+    public static void report(BlockDb db, Messages messages) throws IOException {
+        reportRecovery(db, messages);
+        OneShard.note(db, messages);
+    }
+
+    private static void reportRecovery(BlockDb db, Messages messages) {
         for (String note : db.recoveryNotes()) {
             messages.line("Recovery: " + Text.printable(note));
         }

@@ -26,6 +26,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes all keys of a versioned table with a prefix: the keys that existed when the user was shown their number.
@@ -45,8 +46,12 @@ final class PrefixDeletion {
     private final KeyRange range;
     private long deleted;
 
-    /** What will be deleted: the number of keys, as of a height. */
-    private record Plan(long height, long keys) {}
+    /** What will be deleted: the number of keys, as of a height or a cut. */
+    private record Plan(long height, @Nullable String cut, long keys) {
+        Moment moment(Database db) throws IOException {
+            return cut == null ? db.at(height) : db.atCut(cut);
+        }
+    }
 
     PrefixDeletion(Session session, TableName table, byte[] prefix) {
         this.session = session;
@@ -98,7 +103,7 @@ final class PrefixDeletion {
         if (keys == 0) {
             UnknownTable.note(db, table, session.messages());
         }
-        return new Plan(now.height(), keys);
+        return new Plan(now.height(), now.cut(), keys);
     }
 
     private boolean confirmed(String keys) throws IOException {
@@ -120,7 +125,7 @@ final class PrefixDeletion {
         boolean done = false;
         try (ProgressBar bar = new ProgressBar(session, "Deleting")) {
             done = source.signing(db -> {
-                try (Entries keys = db.at(plan.height()).keys(table, range, false)) {
+                try (Entries keys = plan.moment(db).keys(table, range, false)) {
                     List<byte[]> batch = new ArrayList<>();
                     int bytes = 0;
                     while (keys.next()) {

@@ -13,7 +13,12 @@ import io.blockdb.db.RestoreReport;
 import io.blockdb.proof.CheckpointVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -34,6 +39,8 @@ import picocli.CommandLine.Parameters;
             "If the backup has no private key (see --with-keys of 'backup'), the new database can be read and",
             "written, but signs nothing until you give it the key, or add a new one with 'key rotate --lost'.",
             "Exit code 1: the backup failed a check, or the directory is not empty.",
+            "",
+            "A backup of a cluster with shards is restored as a whole. With --key, give the keys of every shard.",
             "",
             "Examples:",
             "  blockdb-cli -d /var/lib/blockdb restore /mnt/backup/blockdb",
@@ -81,6 +88,10 @@ final class RestoreCommand extends BaseCommand {
         if (threshold != null && signers.isEmpty()) {
             throw new UsageException("--threshold needs --key: it says how many of those signers must have signed");
         }
+        if (Restore.hasShards(backup, root().options())) {
+            restoreShards(root().directory(), format);
+            return ExitCode.DONE;
+        }
         CheckpointVerifier trusted =
                 signers.isEmpty() ? null : TrustedKeys.verifier(signers, threshold == null ? 1 : threshold);
         Path directory = root().directory();
@@ -97,22 +108,80 @@ final class RestoreCommand extends BaseCommand {
             throw e;
         }
         print(report, directory, format);
-        notes(report);
+        signatureNotes(report).forEach(messages()::note);
+        if (!report.withKeys()) {
+            messages()
+                    .note("the backup has no private key: nothing is signed until you put the key in keys/, or add a"
+                            + " new one with 'key rotate --lost'");
+        }
         return ExitCode.DONE;
+    }
+
+    private void restoreShards(Path directory, OutputFormat format) throws IOException {
+        List<RestoreReport> reports;
+        try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
+            reports = Restore.restoreShards(
+                    backup,
+                    directory,
+                    root().options(),
+                    verifiers(),
+                    (done, total) -> bar.showWithTimeLeft(done, total, Sizes.format(done)));
+        }
+        IntFunction<Path> places = shard -> shard == 0 ? directory : directory.resolve("shards/" + shard);
+        if (format == OutputFormat.JSON) {
+            try (Rows rows =
+                    Rows.object(out(), List.of(COLUMNS.get(0), new Column("shards", "", Column.Kind.OBJECT)), false)) {
+                rows.add(
+                        directory.toAbsolutePath().normalize().toString(),
+                        ShardObjects.of(
+                                reports.size(), COLUMNS, shard -> cells(reports.get(shard), places.apply(shard))));
+            }
+        }
+        Map<String, List<Integer>> notes = new LinkedHashMap<>();
+        for (int shard = 0; shard < reports.size(); shard++) {
+            if (format != OutputFormat.JSON) {
+                print(reports.get(shard), places.apply(shard), format);
+            }
+            for (String note : signatureNotes(reports.get(shard))) {
+                notes.computeIfAbsent(note, unused -> new ArrayList<>()).add(shard);
+            }
+        }
+        notes.forEach((note, shards) ->
+                messages().note(shards.size() == reports.size() ? note : "shards " + shards + ": " + note));
+        messages()
+                .note(
+                        "the backup has no private keys: run 'key rotate --lost' on the directory of each shard, or put its key"
+                                + " in keys/ there. Then start a server on " + Text.printable(directory.toString())
+                                + " with --shards " + reports.size());
+    }
+
+    /** A verifier for each ledger that the signers belong to. */
+    private List<CheckpointVerifier> verifiers() {
+        return signers.stream()
+                .collect(Collectors.groupingBy(
+                        signer -> TrustedKeys.verifier(List.of(signer), 1).origin()))
+                .values()
+                .stream()
+                .map(ofLedger -> TrustedKeys.verifier(ofLedger, threshold == null ? 1 : threshold))
+                .toList();
+    }
+
+    private static List<Object> cells(RestoreReport report, Path directory) {
+        return List.of(
+                directory.toAbsolutePath().normalize().toString(),
+                report.ledgerId().toString(),
+                report.blocks(),
+                report.entries(),
+                report.valuesErased(),
+                report.checkpointSize(),
+                report.trusted(),
+                report.withKeys());
     }
 
     private void print(RestoreReport report, Path directory, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
-                rows.add(
-                        directory.toAbsolutePath().normalize().toString(),
-                        report.ledgerId().toString(),
-                        report.blocks(),
-                        report.entries(),
-                        report.valuesErased(),
-                        report.checkpointSize(),
-                        report.trusted(),
-                        report.withKeys());
+                rows.add(cells(report, directory).toArray());
             }
             return;
         }
@@ -138,23 +207,18 @@ final class RestoreCommand extends BaseCommand {
         }
     }
 
-    private void notes(RestoreReport report) {
+    private static List<String> signatureNotes(RestoreReport report) {
+        List<String> notes = new ArrayList<>();
         if (report.checkpointSize() == 0) {
-            messages().note("the backup has no checkpoint, so no signature was checked");
+            notes.add("the backup has no checkpoint, so no signature was checked");
         } else if (!report.trusted()) {
-            messages()
-                    .note("the signature was checked with the keys that the backup itself lists; use --key to check it"
-                            + " with a key that you trust");
+            notes.add("the signature was checked with the keys that the backup itself lists; use --key to check it"
+                    + " with a key that you trust");
         }
         if (report.checkpointSize() > 0 && report.checkpointSize() < report.blocks()) {
-            messages()
-                    .note("the newest %s are not covered by the checkpoint"
-                            .formatted(Counts.format(report.blocks() - report.checkpointSize(), "block")));
+            notes.add("the newest %s are not covered by the checkpoint"
+                    .formatted(Counts.format(report.blocks() - report.checkpointSize(), "block")));
         }
-        if (!report.withKeys()) {
-            messages()
-                    .note("the backup has no private key: nothing is signed until you put the key in keys/, or add a"
-                            + " new one with 'key rotate --lost'");
-        }
+        return notes;
     }
 }

@@ -118,6 +118,7 @@ final class ScanCommand extends BaseCommand {
 
     private int count(TableName name, KeyRange range, OutputFormat format) throws IOException {
         long keys = database().reading(db -> {
+            OneShard.note(db, name, messages());
             long found = At.of(db, at).count(name, range, session().cancellation()::check);
             if (found == 0) {
                 UnknownTable.note(db, name, messages());
@@ -143,6 +144,7 @@ final class ScanCommand extends BaseCommand {
     /** Writes the rows. Returns true if there were none. */
     private boolean scan(Database db, TableName name, KeyRange range, OutputFormat format, long most)
             throws IOException {
+        OneShard.note(db, name, messages());
         Moment moment = At.of(db, at);
         long written = 0;
         boolean more;

@@ -30,6 +30,11 @@ final class LaunchedServer implements AutoCloseable {
      * @param settings lines of its configuration
      */
     static LaunchedServer start(Path directory, String settings) throws IOException {
+        return start(directory, settings, 0);
+    }
+
+    /** As {@link #start(Path, String)}, on a given port. */
+    static LaunchedServer start(Path directory, String settings, int port) throws IOException {
         Path config = Files.writeString(directory.resolveSibling(directory.getFileName() + ".toml"), settings);
         Path err = directory.resolveSibling(directory.getFileName() + ".err");
         Process process = Launched.prepare(
@@ -37,7 +42,7 @@ final class LaunchedServer implements AutoCloseable {
                         "--config",
                         config.toString(),
                         "--port",
-                        "0",
+                        Integer.toString(port),
                         "--data-dir",
                         directory.toString())
                 .redirectError(err.toFile())

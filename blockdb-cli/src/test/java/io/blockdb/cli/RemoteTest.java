@@ -362,7 +362,10 @@ class RemoteTest {
         cli.run("verify", "--repair")
                 .failed(2, "Error: --repair" + needs + "stop the server, then repair its directory on its machine");
         cli.run("export", "--proofs", "x")
-                .failed(2, "Error: --proofs" + needs + "export from a backup, or where the directory is");
+                .failed(
+                        2,
+                        "Error: --proofs" + needs
+                                + "export from a backup, or where the directory is; with shards, from each shard-N in a backup");
         cli.run("erase", "k", "--sequence", "1", "--reason", "r", "--purge-copies")
                 .failed(2, "Error: --purge-copies" + needs + "empty quarantine/ on the machine that has the directory");
         cli.run("backup", "name", "--with-keys")

@@ -75,7 +75,7 @@ public final class ExportCommand extends BaseCommand {
             names = "--at",
             paramLabel = "HEIGHT",
             converter = At.Text.class,
-            description = "Export the tables as they were at the block of this height, or at this time.")
+            description = "Export the tables as they were at this height, time, or cut of shards.")
     private @Nullable At at;
 
     @Option(
@@ -142,7 +142,9 @@ public final class ExportCommand extends BaseCommand {
                         "--proofs writes the whole ledger, so it cannot be used with " + given.longestName());
             }
         }
-        root().requireDirectory("--proofs", "export from a backup, or where the directory is");
+        root().requireDirectory(
+                        "--proofs",
+                        "export from a backup, or where the directory is; with shards, from each shard-N in a backup");
         ExportTarget.check("--proofs", to, force);
         Checkpoint checkpoint = new SigningSource(database(), messages()).checkpoint();
         return database().reading(database -> {
@@ -158,7 +160,7 @@ public final class ExportCommand extends BaseCommand {
                 });
                 target.complete();
             }
-            long behind = db.snapshot().height() + 1 - checkpoint.treeSize();
+            long behind = database.now().height() + 1 - checkpoint.treeSize();
             if (behind > 0) {
                 messages()
                         .note(Counts.format(behind, "block") + " left out because the checkpoint does not cover "
@@ -200,13 +202,16 @@ public final class ExportCommand extends BaseCommand {
                                     Counts.format(exporter.erased(), "key"),
                                     exporter.erased() == 1 ? "value was" : "values were"));
         }
+        String cut = snapshot.cut();
         if (!file.equals("-")) {
-            out().line("Exported %s of %s as of block %s to %s"
+            out().line("Exported %s of %s as of %s to %s"
                     .formatted(
                             Counts.format(exporter.rows(), "key"),
                             Counts.format(exporter.tables(), "table"),
-                            Counts.format(snapshot.height()),
+                            cut == null ? "block " + Counts.format(snapshot.height()) : "cut " + cut,
                             Text.printable(file)));
+        } else if (cut != null) {
+            messages().note("exported all shards as of cut " + cut);
         }
         return ExitCode.DONE;
     }

@@ -9,7 +9,6 @@ import io.blockdb.cli.Limits;
 import io.blockdb.cli.TableOption;
 import io.blockdb.cli.UsageException;
 import io.blockdb.cli.data.ImportJournal.Place;
-import io.blockdb.cli.data.ImportJournal.Written;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.output.Column;
@@ -192,7 +191,7 @@ public final class ImportCommand extends BaseCommand {
             throws IOException {
         target = db;
         Place from = Place.start(0);
-        Written written = Written.NOTHING;
+        Written written = Written.nothing(db);
         Place last = journal == null ? null : last(db, journal);
         if (restart) {
             from = Place.start(ImportJournal.runAfter(last));

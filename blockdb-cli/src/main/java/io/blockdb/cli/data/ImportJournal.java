@@ -4,7 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.Entries;
-import io.blockdb.db.Commit;
+import io.blockdb.cli.database.Moment;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import java.io.IOException;
@@ -16,8 +16,12 @@ import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every batch of an import has a request id, which names the import and the byte of the input at which the batch
  * ends. The database stores this id in the same commit, in the table {@code _requests}. So a crash cannot separate the
- * entries from the position, and no second file can disagree. An interrupted import continues after its newest id.
+ * entries from the position, and no second file can disagree. An interrupted import continues after its newest id. With
+ * shards, an id is in the ledger of the first key of its batch, so all ledgers are searched.
  *
  * <p>The name of an import is a hash of the whole file and of the options that decide how a line is read. So a file
  * that grew is another import.
@@ -58,21 +63,13 @@ public final class ImportJournal {
         }
     }
 
-    /**
-     * The sequences of the entries that a run wrote: {@code first} to {@code last}. Others may have written some of
-     * them.
-     */
-    record Written(long first, long last) {
-        static final Written NOTHING = new Written(0, -1);
-
-        boolean contains(long sequence) {
-            return first <= sequence && sequence <= last;
-        }
-
-        /** Adds the entries of the next batch. */
-        Written and(Commit commit) {
-            long end = commit.sequence() + commit.entries() - 1;
-            return new Written(last < 0 ? commit.sequence() : first, end);
+    /** The entry for an id, and the ledger that has it. */
+    private record Id(Moment ledger, Revision entry) {
+        long timestamp() throws IOException {
+            return ledger.history(REQUESTS, entry.key(), true)
+                    .get(0)
+                    .requirePlace()
+                    .timestamp();
         }
     }
 
@@ -143,31 +140,42 @@ public final class ImportJournal {
     /** How far the newest run has come; null if no batch of this import was ever written. */
     @Nullable
     public Place last(Database db) throws IOException {
-        try (Entries newest = ids(db, "", true)) {
-            return newest.next() ? parse(newest.revision()) : null;
-        }
+        Id newest = id(db, "", true);
+        return newest == null ? null : parse(newest.entry);
     }
 
     /** The entries that a run has written so far. */
     Written written(Database db, int run) throws IOException {
         String prefix = HexFormat.of().toHexDigits(run, SHORT_DIGITS) + "/";
-        try (Entries oldest = ids(db, prefix, false);
-                Entries newest = ids(db, prefix, true)) {
-            if (!oldest.next() || !newest.next()) {
-                return Written.NOTHING;
-            }
-            // The entry for the id is the last one of its batch.
-            Revision first = oldest.revision();
-            return new Written(
-                    first.sequence() - parse(first).entries(), newest.revision().sequence());
+        Id oldest = id(db, prefix, false);
+        Id newest = id(db, prefix, true);
+        if (oldest == null || newest == null) {
+            return Written.nothing(db);
         }
+        if (db.spansShards()) {
+            long begin = oldest.timestamp();
+            return new Written.InShards(
+                    Objects.requireNonNull(db.atTime(begin - 1).cut()), begin, newest.timestamp());
+        }
+        // The entry for the id is the last one of its batch.
+        return new Written.InLedger(
+                oldest.entry.sequence() - parse(oldest.entry).entries(), newest.entry.sequence());
     }
 
-    /** The entries for this import's ids. They expire after a day, but can still be read. */
-    private Entries ids(Database db, String begin, boolean reverse) throws IOException {
+    /** The oldest or the newest of this import's ids. They expire after a day, but can still be read. */
+    private @Nullable Id id(Database db, String begin, boolean newest) throws IOException {
         // A key of _requests is the author, a zero byte, and the id.
         byte[] key = (db.author() + "\0" + prefix + begin).getBytes(StandardCharsets.UTF_8);
-        return db.now().withExpired().entries(REQUESTS, KeyRange.prefix(key), reverse);
+        List<Id> found = new ArrayList<>();
+        for (Moment ledger : db.eachLedger()) {
+            try (Entries ids = ledger.withExpired().entries(REQUESTS, KeyRange.prefix(key), newest)) {
+                if (ids.next()) {
+                    found.add(new Id(ledger, ids.revision()));
+                }
+            }
+        }
+        found.sort(Comparator.comparing(id -> id.entry.key(), Arrays::compareUnsigned));
+        return found.isEmpty() ? null : found.get(newest ? found.size() - 1 : 0);
     }
 
     private Place parse(Revision id) {

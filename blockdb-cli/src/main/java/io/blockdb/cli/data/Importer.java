@@ -1,15 +1,12 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.cli.Failure;
-import io.blockdb.cli.NewestRevisions;
 import io.blockdb.cli.TablePolicies;
 import io.blockdb.cli.data.ImportJournal.Place;
-import io.blockdb.cli.data.ImportJournal.Written;
 import io.blockdb.cli.database.Database;
 import io.blockdb.db.Commit;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
-import io.blockdb.db.Revision;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If a write-once table already has the key and value of a line, another import wrote them, or an earlier line of
  * this import did. The second case is a failure: the line may be another event that only looks the same, such as a
- * second purchase. The sequence of the existing entry tells the cases apart, and for recent lines
+ * second purchase. {@link Written} tells the cases apart, and for recent lines
  * {@link ImportBatch#earlier}.
  *
  * <p>Threading: one thread at a time.
@@ -181,7 +178,7 @@ final class Importer {
                 return true;
             }
             for (int i = 0; i < operations.size(); i++) {
-                countExisting(batch, operations.get(i), commit.sequence() + i);
+                countExisting(batch, operations.get(i), written.contains(commit, i));
             }
             return true;
         } catch (RefusedException e) {
@@ -215,23 +212,20 @@ final class Importer {
 
     /** Counts operations whose entries are already there. */
     private void countExisting(ImportBatch batch, List<OperationLine> operations) throws IOException {
-        // If this import has not written anything yet, the entries are not its own.
-        List<@Nullable Revision> newest =
-                written.equals(Written.NOTHING) ? List.of() : NewestRevisions.of(db.now(), operations);
+        List<Boolean> own = written.contains(db, operations);
         for (int i = 0; i < operations.size(); i++) {
-            Revision revision = newest.isEmpty() ? null : newest.get(i);
-            countExisting(batch, operations.get(i), revision == null ? -1 : revision.sequence());
+            countExisting(batch, operations.get(i), own.get(i));
         }
     }
 
     /**
      * Counts an operation whose entry is already there.
      *
-     * @param sequence of the existing entry; -1: this import did not write it
+     * @param own whether this import wrote the existing entry
      */
-    private void countExisting(ImportBatch batch, OperationLine operation, long sequence) throws IOException {
+    private void countExisting(ImportBatch batch, OperationLine operation, boolean own) throws IOException {
         long earlier = batch.earlier(operation);
-        boolean repeated = earlier != 0 || written.contains(sequence);
+        boolean repeated = earlier != 0 || own;
         // A versioned table accepts every put. If an entry is already there, its batch was sent before.
         if (!repeated || policies.isVersioned(operation.table())) {
             existing++;

@@ -111,6 +111,26 @@ public interface Database {
     Moment atTime(long micros) throws IOException;
 
     /**
+     * The database as it was at a {@link Moment#cut}.
+     *
+     * @throws IllegalArgumentException if there is no such cut
+     */
+    default Moment atCut(String cut) throws IOException {
+        throw new IllegalArgumentException(
+                "'" + cut + "' is a cut of several shards, but this is one ledger; give a height");
+    }
+
+    /** Whether the keys are spread over several ledgers. */
+    default boolean spansShards() throws IOException {
+        return false;
+    }
+
+    /** Each ledger by itself, as it is now. Each has its own system tables. Needs the right to read those. */
+    default List<Moment> eachLedger() throws IOException {
+        return List.of(now());
+    }
+
+    /**
      * Throws if the ledger is damaged and may continue after the part that can be read, because an entry that seems to
      * be missing may be there. A server reports this itself when it is asked for such an entry.
      */

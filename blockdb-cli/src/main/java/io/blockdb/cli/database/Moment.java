@@ -15,6 +15,14 @@ public interface Moment {
     /** The height of the newest visible block, or -1 if there is none. */
     long height() throws IOException;
 
+    /**
+     * The heights of all shards, such as {@code 12.40.7}, or null for one ledger. With shards, {@link #height} is that of shard
+     * 0, and sequences of different keys cannot be compared.
+     */
+    default @Nullable String cut() throws IOException {
+        return null;
+    }
+
     /** The number of visible entries. All of them have a lower sequence than this. */
     long sequence() throws IOException;
 

@@ -159,6 +159,16 @@ public final class TransactionDatabase implements Database {
     }
 
     @Override
+    public Moment atCut(String cut) throws IOException {
+        return outside.atCut(cut);
+    }
+
+    @Override
+    public boolean spansShards() throws IOException {
+        return outside.spansShards();
+    }
+
+    @Override
     public void requireWhole() throws IOException {
         outside.requireWhole();
     }

@@ -33,6 +33,11 @@ final class TransactionMoment implements Moment {
     }
 
     @Override
+    public @Nullable String cut() throws IOException {
+        return outside.cut();
+    }
+
+    @Override
     public long sequence() throws IOException {
         return outside.sequence();
     }

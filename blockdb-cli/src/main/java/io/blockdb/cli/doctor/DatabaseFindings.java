@@ -6,6 +6,7 @@ import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.Failure;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.Figures;
+import io.blockdb.cli.database.Moment;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.proofs.SignedAt;
 import io.blockdb.db.Clocks;
@@ -15,6 +16,7 @@ import io.blockdb.db.Stats;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Findings about the database itself. It is opened read-only; in a session it is the session's. */
 final class DatabaseFindings {
@@ -38,6 +40,9 @@ final class DatabaseFindings {
                                 : "in use by " + writer + "; others can read it");
                 database.add("format", "readable by this version");
             }
+            source.reading(DatabaseFindings::cut)
+                    .ifPresent(cut -> database.add(
+                            "shards", "all answer, at cut " + cut + "; 'cluster status' shows each of them"));
             database.opened(figures);
         } catch (NoDatabaseException e) {
             database.findings.add(Finding.warning(
@@ -61,6 +66,11 @@ final class DatabaseFindings {
             database.findings.add(Finding.problem(SECTION, "state", Failure.text(e), advice));
         }
         return database.findings;
+    }
+
+    private static Optional<String> cut(Database db) throws IOException {
+        Moment now = db.now();
+        return db.spansShards() ? Optional.ofNullable(now.cut()) : Optional.empty();
     }
 
     private void signed(Figures figures) {

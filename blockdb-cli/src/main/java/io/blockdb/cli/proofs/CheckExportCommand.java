@@ -166,7 +166,7 @@ public final class CheckExportCommand extends BaseCommand {
                         Counts.format(result.erased(), "erased value")));
         if (result.withheld() > 0) {
             out().line("  Withheld: " + Counts.format(result.withheld(), "value")
-                    + " of _credentials, which are never exported");
+                    + " of _credentials or _parts, which are never exported");
         }
     }
 

@@ -56,6 +56,7 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteDatabase implements Database {
     private final Connection connection;
     private final Writing writing;
+    private final Sharding sharding = new Sharding(this);
     private @Nullable String author;
 
     /** Creates the database of a connection. Nothing is sent yet. */
@@ -288,7 +289,13 @@ public final class RemoteDatabase implements Database {
 
     @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
-        Fields answer = fields(Call.get("/api/v1/erasures").with("pending", pendingOnly ? "true" : null));
+        for (LedgerId ledger : sharding.ledgers()) {
+            Call call = Call.get("/api/v1/erasures").with("pending", pendingOnly ? "true" : null);
+            erasures(fields(call.with("ledger", ledger)), visitor);
+        }
+    }
+
+    private static void erasures(Fields answer, Erasure.Visitor visitor) throws IOException {
         for (Fields each : answer.objects("erasures")) {
             String by = each.textOrNull("author");
             visitor.erasure(new Erasure(
@@ -312,22 +319,34 @@ public final class RemoteDatabase implements Database {
 
     @Override
     public Moment now() {
-        return new RemoteMoment(this, RemoteMoment.NOW, false);
+        return at(RemoteMoment.NOW);
     }
 
     @Override
     public Moment at(long height) {
-        return new RemoteMoment(this, height, false);
+        return new RemoteMoment(this, null, height);
     }
 
     @Override
     public Moment atTime(long micros) throws IOException {
-        try {
-            return at(fields(Call.get("/api/v1/tables").with("at", TimeText.of(micros)))
-                    .number("height"));
-        } catch (AbsentException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
-        }
+        return RemoteMoment.of(this, TimeText.of(micros));
+    }
+
+    @Override
+    public Moment atCut(String cut) throws IOException {
+        return spansShards() ? RemoteMoment.of(this, cut) : Database.super.atCut(cut);
+    }
+
+    @Override
+    public boolean spansShards() throws IOException {
+        return sharding.isUsed();
+    }
+
+    @Override
+    public List<Moment> eachLedger() throws IOException {
+        return sharding.ledgers().stream()
+                .<Moment>map(ledger -> new RemoteMoment(this, ledger, RemoteMoment.NOW))
+                .toList();
     }
 
     @Override
@@ -495,20 +514,7 @@ public final class RemoteDatabase implements Database {
         } catch (ConflictException e) {
             throw new NotAllowedException(String.valueOf(e.getMessage()));
         }
-        String notSigned = done.textOrNull("not_signed");
-        return new BackupReport(
-                LedgerId.parse(done.text("ledger_id")),
-                done.number("blocks"),
-                done.number("entries"),
-                done.number("checkpoint_size"),
-                notSigned == null ? "" : notSigned,
-                (int) done.number("files_kept"),
-                (int) done.number("files_linked"),
-                (int) done.number("files_copied"),
-                done.number("bytes_copied"),
-                done.number("erased_kept"),
-                done.truth("with_keys"),
-                done.truth("recorded"));
+        return BackupAnswer.report(done);
     }
 
     /** The exception for a key that should be deleted but does not exist. */

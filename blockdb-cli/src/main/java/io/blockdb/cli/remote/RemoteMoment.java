@@ -1,5 +1,6 @@
 package io.blockdb.cli.remote;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Entries;
 import io.blockdb.cli.database.Found;
@@ -20,8 +21,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database on a server as it was at a height. For the present, the height is fixed by the first answer that contains
- * one.
+ * A database on a server as it was at a height, or with shards at a cut. For the present, the first answer that names one
+ * fixes it.
  *
  * <p>Threading: one thread at a time.
  */
@@ -34,13 +35,48 @@ final class RemoteMoment implements Moment {
 
     private final RemoteDatabase database;
     private final boolean expired;
+
+    /** The one shard that this reads, or null for the whole database. */
+    private final @Nullable LedgerId ledger;
+
     private long height;
+    private @Nullable String cut;
     private long sequence = -1;
 
-    RemoteMoment(RemoteDatabase database, long height, boolean expired) {
+    RemoteMoment(RemoteDatabase database, @Nullable LedgerId ledger, long height) {
+        this(database, ledger, height, null, false);
+    }
+
+    private RemoteMoment(
+            RemoteDatabase database, @Nullable LedgerId ledger, long height, @Nullable String cut, boolean expired) {
         this.database = database;
+        this.ledger = ledger;
         this.height = height;
+        this.cut = cut;
         this.expired = expired;
+    }
+
+    /**
+     * Asks the server for the moment of a time or a cut.
+     *
+     * @throws IllegalArgumentException if there is none
+     */
+    static RemoteMoment of(RemoteDatabase database, String at) throws IOException {
+        RemoteMoment moment = new RemoteMoment(database, null, NOW);
+        try {
+            moment.pin(database.fields(Call.get("/api/v1/tables").with("at", at)));
+        } catch (AbsentException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+        return moment;
+    }
+
+    @Override
+    public @Nullable String cut() throws IOException {
+        if (height == NOW) {
+            listTables();
+        }
+        return cut;
     }
 
     @Override
@@ -61,21 +97,25 @@ final class RemoteMoment implements Moment {
 
     /** Lists the tables, which also tells the height and the number of entries. */
     private Fields listTables() throws IOException {
-        Fields answer = database.fields(Call.get("/api/v1/tables").with("at", at()));
-        pin(answer.number("height"));
+        Fields answer = database.fields(here(Call.get("/api/v1/tables"), TableName.DEFAULT, null));
+        pin(answer);
         sequence = answer.number("entries");
         return answer;
     }
 
-    @Nullable
-    Long at() {
-        return height == NOW ? null : height;
+    /** Directs a request for a table to this moment. A cursor contains its moment. System tables belong to one ledger. */
+    Call here(Call call, TableName table, @Nullable String cursor) {
+        String at = cut != null && !table.isSystem() ? cut : Long.toString(height);
+        return call.with("at", cursor != null || height == NOW ? null : at)
+                .with("cursor", cursor)
+                .with("ledger", ledger);
     }
 
-    /** Fixes the height after a listing has reported it, so that later requests see the same moment. */
-    void pin(long listed) {
+    /** Fixes the moment that a listing has reported, so that later requests see the same one. */
+    void pin(Fields listing) throws IOException {
         if (height == NOW) {
-            height = listed;
+            height = listing.number("height", NOW);
+            cut = listing.textOrNull("cut");
         }
     }
 
@@ -85,11 +125,15 @@ final class RemoteMoment implements Moment {
 
     @Override
     public @Nullable Found find(TableName table, byte[] key, boolean withPlace) throws IOException {
-        Call call = Call.get("/api/v1/get").key(key).with("table", table).with("at", at());
+        Call call = here(Call.get("/api/v1/get").key(key).with("table", table), table, null);
         Fields found;
         try {
             found = database.fields(call);
         } catch (AbsentException e) {
+            String message = String.valueOf(e.getMessage());
+            if (height != NOW && cut == null && !message.startsWith("Key ") && database.spansShards()) {
+                throw new IllegalArgumentException("in the shard of this key, " + message, e);
+            }
             return null;
         }
         Revision revision = new Revision(
@@ -153,13 +197,17 @@ final class RemoteMoment implements Moment {
     @Override
     public List<Found> history(TableName table, byte[] key, boolean withPlaces) throws IOException {
         List<Found> all = new ArrayList<>();
+        boolean atCut = cut != null && !table.isSystem();
+        long last = atCut ? sequenceOf(table, key) : -1;
         String cursor = null;
         try {
             do {
                 Fields page = database.page(
                         pageOf(table, key, cursor).with("limit", HISTORY_PAGE), pageOf(table, key, cursor));
                 for (Fields each : page.objects("revisions")) {
-                    if (height == NOW || each.number("height") <= height) {
+                    if (atCut
+                            ? each.number("sequence_number") <= last
+                            : (height == NOW || each.number("height") <= height)) {
                         all.add(new Found(revision(table, key, each), place(each)));
                     }
                 }
@@ -172,8 +220,23 @@ final class RemoteMoment implements Moment {
         return all;
     }
 
-    private static Call pageOf(TableName table, byte[] key, @Nullable String cursor) {
-        return Call.get("/api/v1/history").key(key).with("table", table).with("cursor", cursor);
+    /**
+     * The sequence of a key at the cut, or -1 if it is absent there. Heights do not tell: a transaction that is inside the cut
+     * may write the key in a later block.
+     */
+    private long sequenceOf(TableName table, byte[] key) throws IOException {
+        try (Entries found =
+                withExpired().keys(table, KeyRange.between(key, Arrays.copyOf(key, key.length + 1)), false)) {
+            return found.next() ? found.sequence() : -1;
+        }
+    }
+
+    private Call pageOf(TableName table, byte[] key, @Nullable String cursor) {
+        return Call.get("/api/v1/history")
+                .key(key)
+                .with("table", table)
+                .with("cursor", cursor)
+                .with("ledger", ledger);
     }
 
     private static Revision revision(TableName table, byte[] key, Fields fields) throws IOException {
@@ -228,7 +291,7 @@ final class RemoteMoment implements Moment {
 
     @Override
     public Hits count(Query query, Runnable goingOn) throws IOException {
-        Fields answer = database.fields(call(query).with("count", "true").with("at", at()));
+        Fields answer = database.fields(here(call(query).with("count", "true"), query.table(), null));
         return new Hits(
                 List.of(),
                 answer.number("count"),
@@ -244,12 +307,10 @@ final class RemoteMoment implements Moment {
         String cursor = null;
         do {
             goingOn.run();
-            Fields part = database.fields(ScanPages.call(table, range, expired)
-                    .with("count", "true")
-                    .with("at", cursor == null ? at() : null)
-                    .with("cursor", cursor));
+            Fields part =
+                    database.fields(here(ScanPages.call(table, range, expired).with("count", "true"), table, cursor));
             count += part.number("count");
-            pin(part.number("height"));
+            pin(part);
             cursor = part.textOrNull("cursor");
         } while (cursor != null);
         return count;
@@ -262,6 +323,6 @@ final class RemoteMoment implements Moment {
 
     @Override
     public Moment withExpired() {
-        return new RemoteMoment(database, height, true);
+        return new RemoteMoment(database, ledger, height, cut, true);
     }
 }

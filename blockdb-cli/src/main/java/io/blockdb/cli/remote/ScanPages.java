@@ -62,11 +62,11 @@ final class ScanPages implements FoundEntries {
         cursor = answer.textOrNull("cursor");
         index = answer.textOrNull("index");
         examined += answer.number("examined", 0);
-        moment.pin(answer.number("height", RemoteMoment.NOW));
+        moment.pin(answer);
     }
 
     private Call call() {
-        return listing.get().with("at", cursor == null ? moment.at() : null).with("cursor", cursor);
+        return moment.here(listing.get(), table, cursor);
     }
 
     /** Creates the request for a range of keys. */

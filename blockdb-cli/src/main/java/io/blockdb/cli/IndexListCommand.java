@@ -53,9 +53,6 @@ final class IndexListCommand extends BaseCommand {
                             index.sequence());
                 }
             }
-            if (db.spansShards()) {
-                messages().note("all shards have these indexes; the figures are those of shard 0");
-            }
             return ExitCode.DONE;
         });
     }

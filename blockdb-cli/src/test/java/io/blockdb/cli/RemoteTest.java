@@ -523,6 +523,7 @@ class RemoteTest {
         String tables = "{'success':true,'height':3,'entries':7,'tables':[{'name':'t','policy':'versioned',"
                 + "'erasable':false,'declared':true}]}";
         server.json(200, tables)
+                .json(200, tables)
                 .json(200, "{'success':true,'height':3,'entries':[" + between + "],'cursor':'more'}")
                 .json(
                         200,
@@ -537,18 +538,20 @@ class RemoteTest {
         assertTrue(result.done().contains(": imported 1, already there 2, failed 0"), result.out());
         List<String> asked =
                 server.asked().stream().map(ScriptedServer.Asked::toString).toList();
-        assertEquals(5, asked.size(), asked.toString());
-        assertTrue(asked.get(1).contains("from=YQ"), asked.toString());
-        assertTrue(asked.get(2).contains("from=Yg"), asked.toString());
-        assertTrue(asked.get(4).startsWith("POST /api/v1/put"), asked.toString());
+        assertEquals(6, asked.size(), asked.toString());
+        assertTrue(asked.get(2).contains("from=YQ"), asked.toString());
+        assertTrue(asked.get(3).contains("from=Yg"), asked.toString());
+        assertTrue(asked.get(5).startsWith("POST /api/v1/put"), asked.toString());
     }
 
     @Test
     void importSendsARequestIdWithEachBatch() throws IOException {
+        String oneLedger = "{'success':true,'height':3,'entries':7,'tables':[]}";
         Path file = temp.resolve("rows.jsonl");
         Files.writeString(
                 file, "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"value\":\"2\"}\n", StandardCharsets.UTF_8);
-        server.json(200, "{'success':true,'principal':'ada'}")
+        server.json(200, oneLedger)
+                .json(200, "{'success':true,'principal':'ada'}")
                 .json(200, "{'success':true,'height':3,'entries':[],'cursor':null}")
                 .json(
                         201,
@@ -564,7 +567,8 @@ class RemoteTest {
                 "POST /api/v1/batch {\"encoding\":\"base64\",\"operations\":[{\"key\":\"YQ==\",\"value\":\"MQ==\"},"
                         + "{\"key\":\"Yg==\",\"value\":\"Mg==\"}]}",
                 server.last().toString());
-        server.json(200, "{'success':true,'principal':'ada'}")
+        server.json(200, oneLedger)
+                .json(200, "{'success':true,'principal':'ada'}")
                 .problem(403, "Forbidden", "not for you", "")
                 .json(
                         200,
@@ -574,10 +578,10 @@ class RemoteTest {
         assertTrue(blind.out().contains(": imported 0, already there 2, failed 0"), blind.out());
         assertTrue(blind.err().contains("only auditors may see"), blind.err());
         assertTrue(
-                server.asked().get(1).path().contains("table=_requests"),
+                server.asked().get(2).path().contains("table=_requests"),
                 server.asked().toString());
         assertTrue(
-                server.asked().get(1).path().contains("reverse=true"),
+                server.asked().get(2).path().contains("reverse=true"),
                 server.asked().toString());
     }
 }

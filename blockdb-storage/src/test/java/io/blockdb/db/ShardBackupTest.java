@@ -151,7 +151,7 @@ class ShardBackupTest {
         MemoryFileSystem counted = disk.processCrashClone();
         long before = counted.mutations();
         backup(counted, this::heights);
-        for (long n = 1 + random.nextInt(CRASH_STEP); n <= counted.mutations() - before; n += CRASH_STEP) {
+        for (long n = 1L + random.nextInt(CRASH_STEP); n <= counted.mutations() - before; n += CRASH_STEP) {
             MemoryFileSystem crashing = disk.processCrashClone();
             crashing.crashAt(n, random);
             assertThrows(IOException.class, () -> backup(crashing, this::heights));

@@ -55,7 +55,7 @@ final class Sharding {
             for (int shard = 0; shard < layout.count(); shard++) {
                 ledgers.add(layout.ledger(shard));
             }
-            return ledgers;
+            return Collections.unmodifiableList(ledgers);
         } catch (MalformedException e) {
             throw new IOException(database.place() + " returned an invalid " + e.getMessage(), e);
         }

@@ -7,6 +7,7 @@ Python 3.8 or newer, and is short enough for an auditor to read before using it.
   verify_receipt.py receipt RECEIPT.json --key VKEY[,VKEY...] [--key ...] [--threshold K] [--value FILE]
   verify_receipt.py consistency OLD.note PROOF.json [--checkpoint NEW.note] --key VKEY[,VKEY...] [--key ...] [--threshold K]
 
+RECEIPT.json may also be the bundle of a transaction. The keys may belong to several ledgers; the threshold holds for each.
 Each --key is one signer. List the keys of a signer, including its retired ones, separated by commas or line feeds. FILE '-'
 reads standard input.
 PROOF.json is {"old_size": m, "new_size": n, "proof": ["base64", ...], "checkpoint": "the newer note"}; the last field is
@@ -171,6 +172,23 @@ class Signers:
         self.name = every[0].name
 
 
+class Keyring:
+    """The Signers of each ledger that the keys name. A signer may have keys of several ledgers."""
+
+    def __init__(self, signers, threshold):
+        require(signers and all(signers), "a signer has no key")
+        self.ledgers = {}
+        for name in {key.split("+")[0] for keys in signers for key in keys}:
+            own = [[key for key in keys if key.split("+")[0] == name] for keys in signers]
+            self.ledgers[name] = Signers([keys for keys in own if keys], threshold)
+
+    def of(self, note):
+        require(isinstance(note, str), "the checkpoint is not a string")
+        origin = Checkpoint(note).origin
+        require(origin in self.ledgers, "the checkpoint belongs to ledger %s, and no key does" % origin)
+        return self.ledgers[origin]
+
+
 class Checkpoint:
     def __init__(self, note):
         try:
@@ -249,6 +267,25 @@ def inclusion_holds(leaf, index, size, path, root):
             node = node_hash(node, sibling)
         fn, sn = fn >> 1, sn >> 1
     return sn == 0 and node == root
+
+
+def range_root(leaves, first, size, path):
+    """The root of a tree that has these leaves from index first on. The path has the subtrees without any of them."""
+    others = path[::-1]
+
+    def root(begin, end):
+        if end <= first or begin >= first + len(leaves):
+            require(others, "a path is too short")
+            return others.pop()
+        if end - begin == 1:
+            return leaves[begin - first]
+        middle = begin + (1 << (end - begin - 1).bit_length() - 1)
+        return node_hash(root(begin, middle), root(middle, end))
+
+    require(0 <= first <= size - len(leaves), "the entries do not fit into their block")
+    found = root(0, size) if size else EMPTY_ROOT
+    require(not others, "a path is too long")
+    return found
 
 
 def consistency_holds(old_size, new_size, old_root, new_root, path):
@@ -436,6 +473,60 @@ def verify_consistency(old_note, new_note, proof_text, signers):
     return old, new
 
 
+# ---- Bundles (LEDGER.md, section Bundle)
+
+PLAIN_COMMIT = b'{"outcome":"committed"}'
+
+
+class Part:
+    """What a transaction has written in one ledger: steps 1 to 3."""
+
+    def __init__(self, fields, keyring):
+        require(isinstance(fields, dict) and list(fields) == ["outcome", "previous", "entries", "path"]
+                and isinstance(fields["outcome"], dict) and isinstance(fields["entries"], list),
+                "fields of a part are missing, unknown or out of order")
+        receipt = fields["outcome"]
+        self.outcome, self.header, self.value, _ = verify_receipt(json.dumps(receipt), keyring.of(receipt.get("checkpoint")))
+        require(self.outcome.table == "_tx" and self.value is not None, "an outcome is not an entry of _tx with its value")
+        raw = [canonical_base64(entry, "an entry") for entry in fields["entries"]]
+        self.entries, self.first = [Entry(entry) for entry in raw], receipt["sequence"] - len(raw)
+        require(all(entry.joined for entry in self.entries), "an entry belongs to another batch than the outcome")
+        leaves = [leaf_hash(entry) for entry in raw]
+        self.written = '"entries":%d,"digest":"%s"' % (len(raw), range_root(leaves, 0, len(raw), []).hex())
+        if self.value == PLAIN_COMMIT and receipt["entry_index"] > len(raw):
+            previous = canonical_base64(fields["previous"], "previous")
+            require(not Entry(previous).joined, "previous is not the end of another batch, so entries may be missing")
+            leaves.insert(0, leaf_hash(previous))
+        else:
+            require(fields["previous"] is None, "previous must be null")
+        root = range_root(leaves + [leaf_hash(base64.b64decode(receipt["entry"]))], receipt["entry_index"] - len(leaves),
+                          self.header.entry_count, hashes(fields, "path"))
+        require(root == self.header.entries_root, "a path does not lead to the entries_root of the block")
+
+
+def verify_bundle(text, keyring):
+    """Checks a bundle and returns its parts. It writes the outcomes that they must have, and compares the bytes."""
+    fields = parse_json(text)
+    require(list(fields) == ["bundle", "parts"], "fields are missing, unknown or out of order")
+    require(number(fields, "bundle") == 1, "the bundle's version is unknown: this verifier may be too old")
+    require(isinstance(fields["parts"], list) and 1 <= len(fields["parts"]) <= 64, "a bundle has 1 to 64 parts")
+    home, *others = parts = [Part(part, keyring) for part in fields["parts"]]
+    require(all(part.outcome.key == home.outcome.key for part in others), "a part belongs to another transaction")
+    require(len({part.header.ledger_id for part in parts}) == len(parts), "two parts belong to the same ledger")
+    if home.value == PLAIN_COMMIT:
+        require(not others and not home.outcome.joined, "something follows the commit of a ledger without shards")
+        return parts
+    named = []
+    for part in others:
+        done = re.fullmatch(rb'\{"outcome":"done","home":"%s","decision":%d,"prepared":(0|[1-9][0-9]{0,15}),"entries":%d\}'
+                            % (home.header.ledger_id.encode(), home.first + len(home.entries), len(part.entries)), part.value)
+        require(done and int(done[1]) < part.first, "ledger %s has not finished this decision" % part.header.ledger_id)
+        named.append('{"ledger":"%s","prepared":%d,%s}' % (part.header.ledger_id, int(done[1]), part.written))
+    require(home.value == ('{"outcome":"committed",%s,"parts":[%s]}' % (home.written, ",".join(named))).encode(),
+            "the first outcome is not the commit of exactly these parts and entries")
+    return parts
+
+
 # ---- Command line
 
 def read(path):
@@ -463,6 +554,15 @@ def show(raw):
     return repr(text) if text is not None and text.isprintable() else "0x" + raw.hex()
 
 
+def print_bundle(parts):
+    print("the receipt is valid: all of transaction %s has happened" % show(parts[0].outcome.key))
+    for part in parts:
+        for sequence, entry in enumerate(part.entries, part.first):
+            print("  ledger %s, entry %d: %s of key %s in table '%s', value digest %s" % (
+                part.header.ledger_id, sequence, "deletion" if entry.kind == 2 else "put", show(entry.key), entry.table,
+                entry.value_digest.hex()))
+
+
 def main():
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -481,10 +581,16 @@ def main():
     for stream in (sys.stdout, sys.stderr):  # print any key, whatever the locale
         stream.reconfigure(encoding="utf-8", errors="backslashreplace")
     try:
-        signers = Signers([keys.replace(",", " ").split() for keys in arguments.key], arguments.threshold)
-        if arguments.command == "receipt":
+        keyring = Keyring([keys.replace(",", " ").split() for keys in arguments.key], arguments.threshold)
+        text = read_text(arguments.receipt if arguments.command == "receipt" else arguments.old)
+        fields = parse_json(text) if arguments.command == "receipt" else {}
+        if "bundle" in fields:
+            if arguments.value:
+                parser.error("--value is for the receipt of one entry, not for a bundle")
+            print_bundle(verify_bundle(text, keyring))
+        elif arguments.command == "receipt":
             value = read(arguments.value) if arguments.value else None
-            entry, header, value, checkpoint = verify_receipt(read_text(arguments.receipt), signers, value)
+            entry, header, value, checkpoint = verify_receipt(text, keyring.of(fields.get("checkpoint")), value)
             print("the receipt is valid: %s of key %s in table '%s'"
                   % ("deletion" if entry.kind == 2 else "put", show(entry.key), entry.table))
             print("  author:     %s" % (entry.author or "(none)"))
@@ -495,8 +601,8 @@ def main():
             print("  ledger:     %s, block %d of %d" % (checkpoint.origin, header.height, checkpoint.tree_size))
         else:
             old, new = verify_consistency(
-                read_text(arguments.old), read_text(arguments.checkpoint) if arguments.checkpoint else None,
-                read_text(arguments.proof), signers)
+                text, read_text(arguments.checkpoint) if arguments.checkpoint else None,
+                read_text(arguments.proof), keyring.of(text))
             print("the ledger of %d blocks grew out of the one of %d blocks" % (new.tree_size, old.tree_size))
     except Refused as refused:
         print("REFUSED: %s" % refused, file=sys.stderr)

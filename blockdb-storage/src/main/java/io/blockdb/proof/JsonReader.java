@@ -156,6 +156,16 @@ final class JsonReader {
         return number;
     }
 
+    /** Consumes the character before a field, and the name of the field, which must be the expected one. */
+    JsonReader field(char before, String name) throws MalformedException {
+        expect(before);
+        if (!string().equals(name)) {
+            throw malformed("expected the field '" + name + "'");
+        }
+        expect(':');
+        return this;
+    }
+
     /** Reads an array of strings. */
     List<String> strings() throws MalformedException {
         expect('[');

@@ -27,7 +27,9 @@ public final class ProofException extends Exception {
         /** 6: that the tree of the checkpoint contains the block. */
         BLOCK_PATH("block_path"),
         /** Between two checkpoints: that the older tree is the beginning of the newer one. */
-        CONSISTENCY("consistency");
+        CONSISTENCY("consistency"),
+        /** In a bundle: that its parts and entries are those of one committed transaction, and all of them. */
+        TRANSACTION("transaction");
 
         private final String label;
 

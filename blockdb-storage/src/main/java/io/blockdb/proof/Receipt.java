@@ -68,6 +68,13 @@ public record Receipt(
      */
     public static Receipt parse(String json) throws MalformedException {
         JsonReader reader = new JsonReader(json);
+        Receipt receipt = read(reader);
+        reader.end();
+        return receipt;
+    }
+
+    /** Reads a receipt, which may be a part of a larger text. */
+    static Receipt read(JsonReader reader) throws MalformedException {
         Fields fields = new Fields();
         Set<String> seen = new HashSet<>();
         reader.expect('{');
@@ -82,7 +89,6 @@ public record Receipt(
             } while (reader.accept(','));
             reader.expect('}');
         }
-        reader.end();
         if (seen.size() != FIELDS) {
             throw new MalformedException("receipt has " + seen.size() + " of its " + FIELDS + " fields");
         }
@@ -108,7 +114,7 @@ public record Receipt(
 
         void read(String name, JsonReader reader) throws MalformedException {
             switch (name) {
-                case "version" -> checkVersion(reader.number());
+                case "version" -> checkVersion("receipt version", reader.number(), VERSION);
                 case "table" -> table = reader.string();
                 case "key" -> key = CanonicalBase64.decode(reader.string(), name);
                 case "value" -> value = bytesOrNull(reader.stringOrNull(), name);
@@ -122,15 +128,6 @@ public record Receipt(
                 case "block_path" -> blockPath = hashes(reader.strings(), name);
                 case "checkpoint" -> checkpoint = reader.string();
                 default -> throw new MalformedException("receipt has the unknown field '" + name + "'");
-            }
-        }
-
-        private static void checkVersion(long version) throws MalformedException {
-            if (version > VERSION && version <= Integer.MAX_VALUE) {
-                throw MalformedException.tooNew("receipt version", (int) version, VERSION);
-            }
-            if (version != VERSION) {
-                throw new MalformedException("receipt version is " + version + ", not " + VERSION);
             }
         }
 
@@ -152,6 +149,15 @@ public record Receipt(
                     header,
                     blockPath,
                     checkpoint);
+        }
+    }
+
+    static void checkVersion(String what, long version, int known) throws MalformedException {
+        if (version > known && version <= Integer.MAX_VALUE) {
+            throw MalformedException.tooNew(what, (int) version, known);
+        }
+        if (version != known) {
+            throw new MalformedException(what + " is " + version + ", not " + known);
         }
     }
 
@@ -220,7 +226,7 @@ public record Receipt(
         return json.append(",\"").append(name).append("\":");
     }
 
-    private static void appendBytes(StringBuilder json, String name, byte @Nullable [] bytes) {
+    static void appendBytes(StringBuilder json, String name, byte @Nullable [] bytes) {
         appendName(json, name);
         if (bytes == null) {
             json.append("null");

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -18,6 +19,9 @@ import java.util.stream.Collectors;
 public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
     /** The most shards of a cluster. */
     public static final int SHARDS_MAX = 64;
+
+    /** The table of the entry. */
+    public static final TableName TABLE = TableName.of("_shards");
 
     /** The key of the entry. */
     public static final String KEY = "layout";
@@ -52,6 +56,17 @@ public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
         }
     }
 
+    /** The layout that a receipt shows. This does not check the receipt. */
+    public static ShardLayout of(Receipt receipt) throws MalformedException {
+        byte[] value = receipt.value();
+        if (value == null
+                || !receipt.table().equals(TABLE.toString())
+                || !Arrays.equals(receipt.key(), KEY.getBytes(UTF_8))) {
+            throw new MalformedException("expected the layout of the shards with its value, found " + receipt);
+        }
+        return parse(value);
+    }
+
     /** The value of the entry. */
     public byte[] encode() {
         return firstKeys.stream()
@@ -63,6 +78,11 @@ public record ShardLayout(int replicas, List<VerifierKey> firstKeys) {
     /** The number of shards. */
     public int count() {
         return firstKeys.size();
+    }
+
+    /** The ledgers, in the order of the shards. */
+    public List<LedgerId> ledgers() {
+        return firstKeys.stream().map(key -> key.origin().ledgerId()).toList();
     }
 
     /** The ledger of a shard. */

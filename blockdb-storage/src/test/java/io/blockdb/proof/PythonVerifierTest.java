@@ -26,7 +26,7 @@ class PythonVerifierTest {
         assertTrue(output.contains("Ran 8 tests"), output);
     }
 
-    private static boolean hasPython() throws InterruptedException {
+    static boolean hasPython() throws InterruptedException {
         try {
             return new ProcessBuilder("python3", "-c", "import sys; sys.exit(sys.version_info < (3, 8))")
                             .start()

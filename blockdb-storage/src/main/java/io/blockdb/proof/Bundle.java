@@ -1,0 +1,131 @@
+package io.blockdb.proof;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Hash;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evidence that all of a transaction has happened (LEDGER.md, section Bundle). It has no values of clients. An instance
+ * has the right form, but {@link BundleVerifier} checks whether it is valid.
+ *
+ * @param parts the home, and then the other ledgers in the order of the decision
+ */
+public record Bundle(List<Part> parts) {
+
+    /** Version of the JSON form. */
+    public static final int VERSION = 1;
+
+    /**
+     * What a transaction has written in one ledger. The arrays are not copied and must not be changed.
+     *
+     * @param outcome the receipt of its entry in {@code _tx}
+     * @param previous leaf data of the entry before its batch, if only that shows where the batch begins; otherwise null
+     * @param entries leaf data of its writes, in order
+     * @param path proves that the block contains all these, one after the other
+     */
+    public record Part(Receipt outcome, byte @Nullable [] previous, List<byte[]> entries, List<Hash> path) {
+
+        /** Copies the lists. */
+        public Part {
+            entries = List.copyOf(entries);
+            path = List.copyOf(path);
+        }
+
+        /**
+         * Builds a part.
+         *
+         * @param outcome a valid receipt of an entry in {@code _tx}
+         * @param block leaf data of all entries of its block
+         */
+        public static Part of(Receipt outcome, List<byte[]> block) throws MalformedException {
+            int end = (int) outcome.entryIndex();
+            int first = end;
+            while (first > 0 && leaf(block.get(first - 1)).joined()) {
+                first--;
+            }
+            int from = first > 0 && BundleVerifier.isPlainCommit(outcome) ? first - 1 : first;
+            RangeProof proof = RangeProof.build(i -> MerkleTree.leafHash(block.get(i)), from, end + 1, block.size());
+            return new Part(outcome, from < first ? block.get(from) : null, block.subList(first, end), proof.path());
+        }
+
+        private static Part read(JsonReader reader) throws MalformedException {
+            Receipt outcome = Receipt.read(reader.field('{', "outcome"));
+            String previous = reader.field(',', "previous").stringOrNull();
+            List<byte[]> entries = new ArrayList<>();
+            for (String entry : reader.field(',', "entries").strings()) {
+                entries.add(CanonicalBase64.decode(entry, "entries"));
+            }
+            List<Hash> path = Receipt.hashes(reader.field(',', "path").strings(), "path");
+            reader.expect('}');
+            return new Part(
+                    outcome, previous == null ? null : CanonicalBase64.decode(previous, "previous"), entries, path);
+        }
+
+        private void append(StringBuilder json) {
+            json.append("{\"outcome\":").append(outcome.toJson());
+            Receipt.appendBytes(json, "previous", previous);
+            json.append(",\"entries\":[");
+            for (int i = 0; i < entries.size(); i++) {
+                json.append(i == 0 ? "\"" : ",\"")
+                        .append(CanonicalBase64.encode(entries.get(i)))
+                        .append('"');
+            }
+            Receipt.appendHashes(json.append(']'), "path", path);
+            json.append('}');
+        }
+    }
+
+    /** @throws IllegalArgumentException if there is no part */
+    public Bundle {
+        parts = List.copyOf(parts);
+        if (parts.isEmpty()) {
+            throw new IllegalArgumentException("a bundle needs at least one part");
+        }
+    }
+
+    static EntryLeaf leaf(byte[] data) throws MalformedException {
+        return EntryLeaf.parse(data, 0, data.length);
+    }
+
+    /** Whether JSON begins as a bundle does. No receipt begins so. */
+    public static boolean isBundle(byte[] json) {
+        try {
+            new JsonReader(new String(json, UTF_8)).field('{', "bundle");
+            return true;
+        } catch (MalformedException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Parses the JSON form, strictly: exactly the fields of LEDGER.md, in their order.
+     *
+     * @param json UTF-8
+     * @throws MalformedException if the JSON has another form
+     */
+    public static Bundle parse(byte[] json) throws MalformedException {
+        JsonReader reader = new JsonReader(JsonReader.decode(json));
+        Receipt.checkVersion("bundle version", reader.field('{', "bundle").number(), VERSION);
+        reader.field(',', "parts").expect('[');
+        List<Part> parts = new ArrayList<>();
+        do {
+            parts.add(Part.read(reader));
+        } while (parts.size() < ShardLayout.SHARDS_MAX && reader.accept(','));
+        reader.expect(']');
+        reader.expect('}');
+        reader.end();
+        return new Bundle(parts);
+    }
+
+    /** The JSON form: one object without white space. */
+    public String toJson() {
+        StringBuilder json = new StringBuilder("{\"bundle\":" + VERSION + ",\"parts\":[");
+        for (int i = 0; i < parts.size(); i++) {
+            parts.get(i).append(json.append(i == 0 ? "" : ","));
+        }
+        return json.append("]}").toString();
+    }
+}

@@ -1,5 +1,7 @@
 package io.blockdb.server.http;
 
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.base.TableName;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRotation;
@@ -58,7 +60,7 @@ final class LedgerResource {
         BlockDb db = Ledgers.asked(ctx, node);
         ByteText encoding = Asked.encoding(ctx);
         byte[] key = Asked.key(ctx, encoding);
-        if (!Asked.caller(ctx).mayRead(Asked.table(ctx))) {
+        if (!seesValues(Asked.caller(ctx), Asked.table(ctx))) {
             Asked.caller(ctx).requireAudit();
         }
         long sequence = Asked.number(ctx, "sequence", 0, Long.MAX_VALUE, -1);
@@ -92,19 +94,24 @@ final class LedgerResource {
      * A caller who may audit but not read gets the proof without the value. A caller who may do neither must not learn
      * that the entry exists.
      */
-    private static void answer(Context ctx, Receipt receipt) {
+    private void answer(Context ctx, Receipt receipt) throws IOException {
         Caller caller = Asked.caller(ctx);
-        boolean reads = caller.mayRead(Asked.table(receipt.table()));
+        boolean reads = seesValues(caller, Asked.table(receipt.table()));
         if (!reads) {
             caller.requireAudit();
         }
-        Receipt seen = reads ? receipt : receipt.withheld();
-        byte[] json = seen.toJsonBytes();
+        Receipt signed = Asked.truth(ctx, "cosigned") ? node.database().receipt(receipt.sequence(), node.cosignedCheckpoint()) : receipt;
+byte[] json = (reads ? signed : signed.withheld()).toJsonBytes();
         AnswerBudget.count(ctx, json.length);
         ctx.contentType("application/json").result(Pieces.of(json).stream());
     }
 
-    private void checkpoint(Context ctx) throws IOException {
+    /** The layout of the shards is as public as the verifier keys, because every verifier needs it. */
+private static boolean seesValues(Caller caller, TableName table) { return table.equals(ShardLayout.TABLE) || caller.mayRead(table); }
+
+
+
+private void checkpoint(Context ctx) throws IOException {
         BlockDb db = Ledgers.asked(ctx, node);
         long atLeast = Asked.number(ctx, "at_least", 0, Long.MAX_VALUE, 0);
         long blocks = db.snapshot().height() + 1;
@@ -173,7 +180,8 @@ final class LedgerResource {
     }
 
     private void rotate(Context ctx) throws IOException {
-        JsonBody body = JsonBody.of(ctx, "lost");
+        Ledgers.check(ctx, node);
+JsonBody body = JsonBody.of(ctx, "lost");
         KeyRotation rotation;
         try {
             rotation = node.rotateKey(body.truth("lost", false));

@@ -40,6 +40,7 @@ public final class TransactionResource implements AutoCloseable {
     private final ServerConfig.Limits limits;
     private final ThreadPoolExecutor threads;
     private final TransactionCalls calls;
+private final ProofResource proofs;
 
     /** @param gate knows the principals for which other members ask */
     public TransactionResource(ServerConfig config, Node node, Gate gate) {
@@ -54,7 +55,8 @@ public final class TransactionResource implements AutoCloseable {
                 most, most, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), TransactionResource::daemon);
         threads.allowCoreThreadTimeOut(true);
         this.calls = new TransactionCalls(node, limits, config.cluster().transactionTimeout(), threads);
-        node.answerWith(this::answerMember);
+        this.proofs = new ProofResource(node);
+node.answerWith(this::answerMember);
     }
 
     private static Thread daemon(Runnable task) {
@@ -65,7 +67,7 @@ public final class TransactionResource implements AutoCloseable {
 
     /** Its routes. */
     public List<Route> routes() {
-        List<Route> routes = new ArrayList<>();
+        List<Route> routes = new ArrayList<>(proofs.routes());
         routes.add(new Route(HandlerType.POST, PATH, Access.WRITE, Body.small(ctx -> answer(ctx, Action.BEGIN))));
         routes.add(new Route(
                 HandlerType.GET, PATH + "/{tx_id}", Access.WRITE, ctx -> answer(ctx, Action.STATE, new byte[0])));

@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.proof.Bundle;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.proof.Checkpoint;
@@ -51,7 +52,7 @@ final class Answers {
                 json.number("height"),
                 hash(json),
                 json.number("timestamp"),
-                Boolean.TRUE.equals(json.flagOrNull("existing")));
+                Boolean.TRUE.equals(json.flagOrNull("existing")), json.textOrNull("tx_id"));
     }
 
     static LedgerId ledgerId(Json json) {
@@ -70,18 +71,13 @@ final class Answers {
         }
     }
 
-    /**
-     * The answer to a get, which must be about the key that was asked for.
-     *
-     * @param ledger receives the id of the ledger that answered
-     */
-    static Revision found(Answer answer, Key key, Consumer<LedgerId> ledger) {
-        Json json = success(answer);
-        ledger.accept(ledgerId(json));
+    /** The answer to a get, which must be about the key that was asked for, and the ledger that gave it. */
+static Map.Entry<LedgerId, Revision> found(Answer answer, Key key) {
+Json json = success(answer);
         if (!new Key(json.text("table"), json.bytes("key")).equals(key)) {
             throw new MalformedAnswerException("the answer is about a different key than the one requested");
         }
-        return revision(json, key, false, json.bytes("value"));
+        return Map.entry(ledgerId(json), revision(json, key, false, json.bytes("value")));
     }
 
     private static Revision revision(Json json, Key key, boolean deletion, byte @Nullable [] value) {
@@ -167,7 +163,7 @@ final class Answers {
                     numberOr(item, "expires_at", 0),
                     numberOr(item, "erasure_sequence", -1)));
         }
-        return new Page<>(rows, json.textOrNull("cursor"));
+        return new Page<>(rows, json.textOrNull("cursor"), json.textOrNull("cut"));
     }
 
     /** A key from an answer, which may exceed the limits for keys. */
@@ -238,7 +234,12 @@ final class Answers {
         }
     }
 
-    static Receipt receipt(Answer answer) {
+    static Bundle bundle(Answer answer) {
+try { return Bundle.parse(answer.body());
+} catch (MalformedException e) { throw new MalformedAnswerException("the answer is not a bundle: " + e.getMessage(), e); }
+}
+
+static Receipt receipt(Answer answer) {
         try {
             return Receipt.parse(answer.body());
         } catch (MalformedException e) {

@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.proof.Keyring;
 import io.blockdb.base.LedgerId;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *         .build()) {
  *     Commit commit = client.put(Key.of("invoice-17"), "paid");
  *     String value = client.get(Key.of("invoice-17")).orElseThrow().text();
- *     ProvedReceipt proved = client.receipt(commit.sequence());
+ *     ProvedReceipt proved = client.receipt(commit.ledgerId(), commit.sequence());
  *     Files.writeString(Path.of("invoice-17.receipt"), proved.receipt().toJson());
  * }
  * }</pre>
@@ -58,25 +59,27 @@ public final class BlockDbClient implements AutoCloseable {
     private final Duration timeout;
     private final int answerLengthMax;
     private final Writes writes;
-    private final @Nullable TrustedLedger trusted;
+    private final ServedProofs proofs;
+private final @Nullable TrustedDatabase trusted;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
     BlockDbClient(
             Transport transport,
             Duration timeout,
             int answerLengthMax,
-            @Nullable CheckpointVerifier keys,
+            @Nullable Keyring keys,
             CheckpointStore store) {
         this.transport = transport;
         this.timeout = timeout;
         this.answerLengthMax = answerLengthMax;
-        this.trusted = keys == null ? null : new TrustedLedger(keys, store, new FromServer());
+        this.proofs = new ServedProofs(transport, timeout, false);
+this.trusted = keys == null ? null : new TrustedDatabase(keys, store, proofs);
         TablePolicies policies = new TablePolicies(transport, Call.get("/api/v1/tables", Call.JSON, timeout));
         this.writes = new Writes(
                 transport,
                 policies,
                 timeout,
-                keys == null ? null : keys.origin().ledgerId(),
+                keys == null ? null : keys.ledgers().get(0),
                 this::checked);
     }
 
@@ -205,23 +208,17 @@ public final class BlockDbClient implements AutoCloseable {
         return get(key, height).await();
     }
 
-    private Pending<Optional<Revision>> get(Key key, @Nullable Long at) {
-        Call call = read(Paths.ofKey("/api/v1/get/", key).with("at", at));
-        return found(call, answer -> Answers.found(answer, key, this::checkLedger));
-    }
+    /** Like {@link #get(Key)}, for the state of all shards at the {@link Page#cut} of an earlier answer. */
+public Optional<Revision> getAt(Key key, String cut) { return get(key, cut).await(); }
 
-    /** Sends a call. An answer "not found" becomes an empty result. */
-    private <T> Pending<Optional<T>> found(Call call, Function<Answer, T> parser) {
-        Pending<Optional<T>> pending = new Pending<>();
-        CompletableFuture<Optional<T>> sent =
-                pending.now(call, transport.send(call, answer -> Optional.of(parser.apply(answer))));
-        return pending.endingAs(sent.exceptionallyCompose(failure -> {
-            Throwable cause = Pending.unwrapped(failure);
-            return cause instanceof RefusedException refused && refused.error().equals("NotFound")
-                    ? CompletableFuture.completedFuture(Optional.empty())
-                    : CompletableFuture.failedFuture(cause);
-        }));
-    }
+private Pending<Optional<Revision>> get(Key key, @Nullable Object at) {
+Call call = read(Paths.ofKey("/api/v1/get/", key).with("at", at));
+Pending<Optional<Revision>> pending = new Pending<>();
+return pending.endingAs(pending.now(call, transport.found(call, answer -> Answers.found(answer, key)))
+.thenCompose(found -> found.isEmpty() || trusted == null ? CompletableFuture.completedFuture(found)
+: trusted.checkRelated(found.get().getKey()).thenApply(related -> found))
+.thenApply(found -> found.map(Map.Entry::getValue)));
+}
 
     /**
      * The keys of a table and their values, as of one moment. Pages are fetched as they are needed, so the iterator can
@@ -277,7 +274,7 @@ public final class BlockDbClient implements AutoCloseable {
     public Iterable<Revision> history(Key key) {
         return () -> new Listing<>(cursor -> {
             Call call = read(Paths.ofKey("/api/v1/history/", key).with("cursor", cursor));
-            return found(call, answer -> Answers.history(answer, key)).await().orElse(new Page<>(List.of(), null));
+            return transport.found(call, answer -> Answers.history(answer, key)).await().orElse(new Page<>(List.of(), null));
         });
     }
 
@@ -400,19 +397,26 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws IllegalStateException if the client has no verifier keys
      */
     public Optional<ProvedReceipt> receipt(Key key) {
-        Call call = read(Paths.ofKey("/api/v1/receipt/", key));
-        return proved(
-                call, receipt -> receipt.table().equals(key.table()) && Arrays.equals(receipt.key(), key.bytes()));
-    }
+        return trusted().receipt(key, null); }
+
+/** Like {@link #receipt(Key)}, for the key's entry with the given sequence number. */
+public Optional<ProvedReceipt> receipt(Key key, long sequence) { return trusted().receipt(key, sequence); }
 
     /**
      * Like {@link #receipt(Key)}, for the entry with the given sequence number.
      *
      * @throws RefusedException if there is no such entry
+     * @throws IllegalStateException if there are shards, because each has an entry with this number
      */
-    public ProvedReceipt receipt(long sequence) {
-        Call call = read(Paths.of("/api/v1/ledger/receipt").with("sequence", sequence));
-        return proved(call, receipt -> receipt.sequence() == sequence)
+public ProvedReceipt receipt(long sequence) {
+List<LedgerId> ledgers = trusted().all();
+if (ledgers.size() > 1) { throw new IllegalStateException("each shard has its own sequence numbers: also give the ledger or the key"); }
+return receipt(ledgers.get(0), sequence);
+}
+
+/** Like {@link #receipt(long)}, in one ledger, such as {@link Commit#ledgerId}. */
+public ProvedReceipt receipt(LedgerId ledger, long sequence) {
+return trusted().receipt(ledger, sequence)
                 .orElseThrow(() -> new RefusedException(new Problem(
                         404, true, "NotFound", "no entry " + sequence, List.of(), -1, null, -1, null, null)));
     }
@@ -438,32 +442,20 @@ public final class BlockDbClient implements AutoCloseable {
         return proved.map(ProvedReceipt::entry).filter(entry -> !entry.deletion());
     }
 
-    private Optional<ProvedReceipt> proved(Call call, Predicate<Receipt> wanted) {
-        TrustedLedger ledger = trusted();
-        try {
-            return checked(ledger, call, wanted);
-        } catch (StaleCheckpointException stale) {
-            // Requesting a checkpoint this new makes a lagging replica catch up, or answer that it cannot.
-            ledger.newest();
-            return checked(ledger, call, wanted);
-        }
-    }
-
-    private Optional<ProvedReceipt> checked(TrustedLedger ledger, Call call, Predicate<Receipt> wanted) {
-        Checkpoint before = ledger.remembered();
-        return found(call, Answers::receipt).await().map(receipt -> {
-            if (!wanted.test(receipt)) {
-                throw new UnprovedException(
-                        "the receipt is for a different entry than the one requested", receipt.toJson(), null);
-            }
-            return ledger.check(receipt, before);
-        });
-    }
+    /**
+     * Returns the proof that all of a transaction has happened, after checking it.
+     *
+     * @param transaction its id, such as {@link Commit#transaction}
+     * @throws RefusedException if it was not committed, or the caller may not see its entries
+     * @throws UnprovedException if the bundle is invalid, or is for another transaction
+     * @throws LedgerConflictException if one of its checkpoints does not continue the remembered one
+     */
+public ProvedBundle bundle(String transaction) { return trusted().bundle(transaction); }
 
     /**
      * Returns the ledger's newest signed checkpoint after checking that it continues the remembered one, and remembers
      * it in its place. If the server signs at once, it covers every write that this client got an answer for. A receipt
-     * always covers its entry.
+     * always covers its entry. With shards, this is about shard 0.
      *
      * @throws LedgerConflictException if it does not continue the remembered one
      * @throws StaleCheckpointException if the server has no checkpoint as new as the remembered one
@@ -471,13 +463,18 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws IllegalStateException if the client has no verifier keys
      */
     public Checkpoint checkpoint() {
-        return trusted().newest();
-    }
+        return trusted().newest(trusted().all().get(0)); }
+
+/** Like {@link #checkpoint}, for all ledgers, in the order of the shards. */
+public List<Checkpoint> checkpoints() { return trusted().all().stream().map(trusted()::newest).toList(); }
 
     /** The newest checkpoint that this client has trusted; null if there was none yet. */
     public @Nullable Checkpoint rememberedCheckpoint() {
         return trusted().remembered();
     }
+
+/** Like {@link #rememberedCheckpoint()}, for the ledger of any shard. */
+public @Nullable Checkpoint rememberedCheckpoint(LedgerId ledger) { return trusted().remembered(ledger); }
 
     /**
      * Returns the proof that the first {@code from} blocks of the ledger are the beginning of its first {@code to}
@@ -486,39 +483,25 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if {@code from} is larger than {@code to}, or the ledger has fewer blocks
      */
     public GrowthProof consistency(long from, long to) {
-        return new FromServer().growth(from, to);
-    }
+        return proofs.consistency(null, from, to); }
+
+/** Like {@link #consistency(long, long)}, for the ledger of any shard. */
+public GrowthProof consistency(LedgerId ledger, long from, long to) { return proofs.consistency(ledger, from, to); }
 
     /**
-     * The verifier keys that the server publishes. Proofs checked with keys from this source are only as trustworthy as
-     * the server.
+     * The verifier keys that the server publishes, of all its ledgers. Proofs checked with keys from this source are only
+     * as trustworthy as the server.
      */
     public List<String> verifierKeys() {
-        return transport.call(Call.get("/api/v1/ledger/keys", Call.TEXT, timeout), Answers::lines);
+        return proofs.keys();
     }
 
-    private TrustedLedger trusted() {
+    private TrustedDatabase trusted() {
         if (trusted == null) {
             throw new IllegalStateException(
                     "nothing can be proved without the ledger's verifier keys: BlockDbClientBuilder.verifierKeys");
         }
         return trusted;
-    }
-
-    /** Gets checkpoints and the proofs between them from the server. */
-    private final class FromServer implements TrustedLedger.Source {
-        @Override
-        public Checkpoint checkpoint(long atLeast) {
-            Paths path = Paths.of("/api/v1/ledger/checkpoint").with("at_least", atLeast == 0 ? null : atLeast);
-            return transport.call(Call.get(path.toString(), Call.TEXT, timeout), Answers::checkpoint);
-        }
-
-        @Override
-        public GrowthProof growth(long from, long to) {
-            Paths path =
-                    Paths.of("/api/v1/ledger/consistency").with("from", from).with("to", to);
-            return transport.call(read(path), Answers::growth);
-        }
     }
 
     // ---- Sending
@@ -527,22 +510,16 @@ public final class BlockDbClient implements AutoCloseable {
         return Call.get(path.toString(), Call.JSON, timeout);
     }
 
-    private Commit checked(Commit commit) {
-        checkLedger(commit.ledgerId());
-        return commit;
-    }
+    /** The write is done, so it does not fail because a further question about its ledger gets no answer. */
+private CompletableFuture<Commit> checked(Commit commit) {
+if (trusted == null) { return CompletableFuture.completedFuture(commit); }
+return trusted.checkRelated(commit.ledgerId()).handle((related, failure) -> {
+if (failure != null && Pending.unwrapped(failure) instanceof UnprovedException foreign) { throw foreign; }
+return commit;
+});
+}
 
-    private void checkLedger(LedgerId answered) {
-        if (trusted != null && !trusted.origin().ledgerId().equals(answered)) {
-            throw new UnprovedException(
-                    "the server's ledger is " + answered + ", the verifier keys are for ledger "
-                            + trusted.origin().ledgerId() + ": it is another database",
-                    "",
-                    null);
-        }
-    }
-
-    // ---- Closing
+// ---- Closing
 
     /**
      * Ends calls in progress and watches, and frees the client's threads and connections. Later calls throw an

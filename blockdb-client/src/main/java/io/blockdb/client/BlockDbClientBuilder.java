@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Signer;
@@ -28,7 +29,7 @@ public final class BlockDbClientBuilder {
     private Duration timeout = Duration.ofSeconds(15);
     private Duration patience = Duration.ofSeconds(60);
     private int answerLengthMax = ANSWER_LENGTH_MAX;
-    private @Nullable CheckpointVerifier keys;
+    private @Nullable Keyring keys;
     private CheckpointStore store = CheckpointStore.inMemory();
     private Timing timing = Timing.SYSTEM;
 
@@ -119,9 +120,10 @@ public final class BlockDbClientBuilder {
     /**
      * The ledger's verifier keys, which every check of a proof needs. {@code blockdb-cli key} prints them on the
      * machine of the database. Bring them here over a channel that you trust, because all proofs depend on them. All
-     * keys must belong to one server. After a key rotation, give both the old and the new key.
+     * keys count as one signer. After a key rotation, give both the old and the new key. With shards, give at least a key
+     * of shard 0; for a shard without a key, the client trusts the one that the proved layout names.
      *
-     * @throws IllegalArgumentException if one is not a verifier key, or they belong to different ledgers
+     * @throws IllegalArgumentException if one is not a verifier key
      */
     public BlockDbClientBuilder verifierKeys(String... published) {
         List<VerifierKey> parsed = new ArrayList<>();
@@ -139,10 +141,10 @@ public final class BlockDbClientBuilder {
      * Several signers, and how many of them must have signed a checkpoint: for a cluster, its nodes and a majority of
      * them.
      *
-     * @throws IllegalArgumentException if {@link CheckpointVerifier} does not accept the combination
+     * @throws IllegalArgumentException if {@link Keyring} does not accept the combination
      */
     public BlockDbClientBuilder signers(List<Signer> signers, int threshold) {
-        this.keys = new CheckpointVerifier(signers, threshold);
+        this.keys = new Keyring(signers, threshold);
         return this;
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -7,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the newest trusted checkpoint. If the checkpoint is lost, nobody notices: a server may then present another
- * history, and the client accepts it as the first one it sees. Use one store for each ledger.
+ * history, and the client accepts it as the first one it sees. Use one store for each database.
  *
  * <p>Threading: implementations may be called from any thread.
  */
@@ -29,7 +30,17 @@ public interface CheckpointStore {
      */
     boolean replace(@Nullable Checkpoint expected, Checkpoint next) throws IOException;
 
-    /** A store that lasts as long as the program. The first checkpoint of each run is accepted without comparison. */
+    /**
+     * The store for another ledger of a cluster with shards. This store itself keeps the checkpoint of shard 0. All
+     * stores that are returned for one ledger share their checkpoint.
+     *
+     * @throws UnsupportedOperationException unless the implementation overrides it
+     */
+default CheckpointStore ofLedger(LedgerId ledger) {
+throw new UnsupportedOperationException("a cluster with shards has several checkpoints: implement ofLedger in " + getClass().getName());
+}
+
+/** A store that lasts as long as the program. The first checkpoint of each run is accepted without comparison. */
     static CheckpointStore inMemory() {
         return new MemoryCheckpointStore();
     }
@@ -37,7 +48,8 @@ public interface CheckpointStore {
     /**
      * A store in a file, which holds the signed note as text. The file is replaced as a whole and synced, so a crash
      * leaves the old note or the new one. Several clients and processes may share it. A lock file with the additional
-     * ending {@code .lock} is created beside it.
+     * ending {@code .lock} is created beside it. Each further shard has a file whose name ends with a dot and the id of
+     * its ledger.
      *
      * @param file the file, which need not exist; its directory must
      */

@@ -1,18 +1,21 @@
 package io.blockdb.client;
 
+import org.jspecify.annotations.Nullable;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 
 /**
- * The position of a write in the ledger, as the server reports it. {@link BlockDbClient#receipt(long)} proves it.
+ * The position of a write in the ledger, as the server reports it. {@link BlockDbClient#receipt(LedgerId, long)}
+ * proves it.
  *
- * @param ledgerId the ledger
- * @param sequence sequence number of the first entry; the other operations have the numbers that follow, in order
+ * @param ledgerId the ledger; with shards, that of the first operation
+ * @param sequence sequence number of the first entry; the other operations in this ledger have the numbers that follow
  * @param operations number of operations
  * @param height height of the block
  * @param blockHash hash of the block
  * @param timestamp the block's time, in microseconds since the Unix epoch
  * @param existing whether the same write was in the ledger already, so that nothing was added
+ * @param transaction the id for {@link BlockDbClient#bundle} if the batch spans several shards; otherwise null
  */
 public record Commit(
         LedgerId ledgerId,
@@ -21,4 +24,10 @@ public record Commit(
         long height,
         Hash blockHash,
         long timestamp,
-        boolean existing) {}
+        boolean existing, @Nullable String transaction) {
+
+/** A write to one ledger. */
+public Commit(LedgerId ledgerId, long sequence, int operations, long height, Hash blockHash, long timestamp, boolean existing) {
+this(ledgerId, sequence, operations, height, blockHash, timestamp, existing, null);
+}
+}

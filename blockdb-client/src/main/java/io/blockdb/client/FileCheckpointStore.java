@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
@@ -70,7 +71,10 @@ final class FileCheckpointStore implements CheckpointStore {
         }
     }
 
-    private void write(Checkpoint next) throws IOException {
+    @Override
+public CheckpointStore ofLedger(LedgerId ledger) { return new FileCheckpointStore(beside("." + ledger)); }
+
+private void write(Checkpoint next) throws IOException {
         Path written = beside(".new");
         try (FileChannel channel = FileChannel.open(
                 written, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {

@@ -4,7 +4,7 @@ import io.blockdb.base.Hash;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a key, as the server reports it. It is not proved; {@link BlockDbClient#receipt(long)} proves it.
+ * One entry of a key, as the server reports it. It is not proved; {@link BlockDbClient#receipt(Key, long)} proves it.
  *
  * <p>The arrays are not copied and must not be changed.
  *

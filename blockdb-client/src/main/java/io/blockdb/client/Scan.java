@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param at height of the block whose state is read; null for the newest state
  * @param reverse whether the last key comes first
  * @param pageSize how many rows one request returns, 1 to 1,000
+ * @param cut with shards, the cut whose state is read; it takes the place of {@code at}
  */
 public record Scan(
         String table,
@@ -22,7 +23,7 @@ public record Scan(
         byte @Nullable [] to,
         @Nullable Long at,
         boolean reverse,
-        int pageSize) {
+        int pageSize, @Nullable String cut) {
     private static final int PAGE_SIZE_MAX = 1000;
 
     /**
@@ -39,14 +40,19 @@ public record Scan(
         }
     }
 
-    /** All keys of a table. */
+    /** A scan without a cut. */
+public Scan(String table, byte @Nullable [] prefix, byte @Nullable [] from, byte @Nullable [] to, @Nullable Long at, boolean reverse, int pageSize) {
+this(table, prefix, from, to, at, reverse, pageSize, null);
+}
+
+/** All keys of a table. */
     public static Scan of(String table) {
         return new Scan(table, null, null, null, null, false, PAGE_SIZE_MAX);
     }
 
     /** Selects the keys that begin with these bytes. */
     public Scan prefix(byte[] bytes) {
-        return new Scan(table, bytes, from, to, at, reverse, pageSize);
+        return new Scan(table, bytes, from, to, at, reverse, pageSize, cut);
     }
 
     /** Selects the keys that begin with the UTF-8 of a text. */
@@ -56,12 +62,12 @@ public record Scan(
 
     /** Selects the keys from this one on, inclusive. */
     public Scan from(byte[] key) {
-        return new Scan(table, prefix, key, to, at, reverse, pageSize);
+        return new Scan(table, prefix, key, to, at, reverse, pageSize, cut);
     }
 
     /** Selects the keys before this one. */
     public Scan to(byte[] key) {
-        return new Scan(table, prefix, from, key, at, reverse, pageSize);
+        return new Scan(table, prefix, from, key, at, reverse, pageSize, cut);
     }
 
     /** Reads the state after the block of this height. */
@@ -69,14 +75,17 @@ public record Scan(
         return new Scan(table, prefix, from, to, height, reverse, pageSize);
     }
 
-    /** Returns the last key first. */
+    /** Reads the state of all shards at the {@link Page#cut} of an earlier answer. */
+public Scan at(String earlier) { return new Scan(table, prefix, from, to, null, reverse, pageSize, earlier); }
+
+/** Returns the last key first. */
     public Scan reversed() {
-        return new Scan(table, prefix, from, to, at, true, pageSize);
+        return new Scan(table, prefix, from, to, at, true, pageSize, cut);
     }
 
     /** Sets the number of rows for each request. */
     public Scan pageSize(int rows) {
-        return new Scan(table, prefix, from, to, at, reverse, rows);
+        return new Scan(table, prefix, from, to, at, reverse, rows, cut);
     }
 
     /** The path of a page of keys and values. */
@@ -108,6 +117,6 @@ public record Scan(
                 .withBytes("prefix", prefix)
                 .withBytes("from", from)
                 .withBytes("to", to)
-                .with("at", at);
+                .with("at", cut == null ? at : cut);
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What this program trusts about a ledger: the keys whose signatures count, and the newest trusted checkpoint. Every
  * signed checkpoint is checked here, and must continue the history seen before (LEDGER.md, section Receipt, "Two
- * checkpoints of one ledger"). {@link BlockDbClient} has its own instance. The class is public for programs that reach
+ * checkpoints of one ledger"). {@link BlockDbClient} uses it for each ledger. The class is public for programs that reach
  * a ledger in another way.
  *
  * <p>Threading: any thread; {@link CheckpointStore#replace} resolves races.
@@ -61,7 +61,9 @@ public final class TrustedLedger {
     }
 
     /** The newest trusted checkpoint; null if there was none yet. */
-    public @Nullable Checkpoint remembered() {
+    public @Nullable Checkpoint remembered() { return load(store); }
+
+static @Nullable Checkpoint load(CheckpointStore store) {
         try {
             return store.load();
         } catch (IOException e) {
@@ -119,7 +121,7 @@ public final class TrustedLedger {
      * the newer one after this one was requested: then the server did not answer with an outdated state. Throws in all
      * other cases.
      */
-    private void trust(Checkpoint received, @Nullable Checkpoint before) {
+    void trust(Checkpoint received, @Nullable Checkpoint before) {
         Checkpoint remembered;
         do {
             remembered = remembered();

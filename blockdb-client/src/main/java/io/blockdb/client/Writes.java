@@ -21,18 +21,18 @@ final class Writes {
     private final TablePolicies policies;
     private final Duration timeout;
     private final @Nullable LedgerId ledger;
-    private final Function<Commit, Commit> check;
+    private final Function<Commit, CompletableFuture<Commit>> check;
 
     /**
      * @param ledger the ledger to write to; null for whichever the server has
-     * @param check checks each commit, and throws if it belongs to another ledger
+     * @param check checks each commit, and fails if it belongs to another database
      */
     Writes(
             Transport transport,
             TablePolicies policies,
             Duration timeout,
             @Nullable LedgerId ledger,
-            Function<Commit, Commit> check) {
+            Function<Commit, CompletableFuture<Commit>> check) {
         this.ledger = ledger;
         this.transport = transport;
         this.policies = policies;
@@ -80,7 +80,7 @@ final class Writes {
                     return pending.now(call, transport.send(call, parser));
                 })
                 .exceptionallyCompose(failure -> decided(Pending.unwrapped(failure), operations, pending))
-                .thenApply(check));
+                .thenCompose(check));
     }
 
     /** Returns the sequence number of the entry that records the erasure. */

@@ -122,7 +122,7 @@ final class GetCommand extends BaseCommand {
         VerifiedRead proof = verified ? new VerifiedRead(session(), database(), verifierKeys) : null;
         Optional<Found> found = database().reading(db -> find(db, name, exact, format == OutputFormat.JSON));
         if (found.isEmpty()) {
-            return proof == null || proof.continues() ? Failure.NOT_FOUND.report(messages()) : ExitCode.COULD_NOT;
+            return proof == null || proof.continues(name, exact) ? Failure.NOT_FOUND.report(messages()) : ExitCode.COULD_NOT;
         }
         Revision revision = found.get().revision();
         if (revision.value() == null) {
@@ -145,16 +145,23 @@ final class GetCommand extends BaseCommand {
     }
 
     private Optional<Found> find(Database db, TableName name, byte[] exact, boolean withPlace) throws IOException {
-        Moment moment = At.of(db, at);
-        Found found = moment.find(name, exact, withPlace);
+        Found found = moment(db, name, exact).find(name, exact, withPlace);
         if (found == null && base64 && !key.exact()) {
             byte[] decoded = key.canonicalBase64();
-            found = decoded == null ? null : moment.find(name, decoded, withPlace);
+            found = decoded == null ? null : moment(db, name, decoded).find(name, decoded, withPlace);
         }
         if (found == null) {
             UnknownTable.note(db, name, messages());
         }
         return Optional.ofNullable(found);
+    }
+
+    /** With shards, a height is one of the key's own ledger. */
+    private Moment moment(Database db, TableName name, byte[] exact) throws IOException {
+        ServedShards shards = at == null ? null : ServedShards.of(database());
+        return shards == null
+                ? At.of(db, at)
+                : shards.shard(shards.shardOf(name, exact)).reading(ledger -> At.of(ledger, at));
     }
 
     private void print(Found found, byte[] value, OutputFormat format) throws IOException {

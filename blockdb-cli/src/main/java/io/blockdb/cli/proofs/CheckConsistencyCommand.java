@@ -1,5 +1,6 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.proof.Keyring;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.UsageException;
@@ -66,7 +67,7 @@ public final class CheckConsistencyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        CheckpointVerifier trusted = keys.verifier();
+        Keyring keyring = keys.keyring();
         byte[] json = ProofFile.read(session(), proofFile);
         try {
             Checkpoint old = ProofFile.checkpoint(session(), older);
@@ -77,7 +78,8 @@ public final class CheckConsistencyCommand extends BaseCommand {
                         ProofException.Step.CONSISTENCY,
                         "the checkpoints belong to two ledgers, '" + old.origin() + "' and '" + newer.origin() + "'");
             }
-            if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
+            CheckpointVerifier trusted = keyring.of(old.origin().ledgerId());
+if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
                 throw new ProofException(ProofException.Step.CONSISTENCY, evidence(trusted, old, newer));
             }
             trusted.verify(old);

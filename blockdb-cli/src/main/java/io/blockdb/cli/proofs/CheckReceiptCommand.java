@@ -1,5 +1,10 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.BundleVerifier;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.ProvedTransaction;
+import io.blockdb.cli.UsageException;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.output.Column;
@@ -33,7 +38,8 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Needs no database and no network. Prints what the receipt proves. Exit code 1: the receipt is not",
-            "valid; standard error names the step that failed.",
+            "valid; standard error names the step that failed. FILE may also be the bundle of 'tx receipt'. A",
+"--key may have keys of several ledgers; --threshold holds for each ledger.",
             "",
             "A receipt does not prove that there is no newer revision, that another key is absent, that a list is",
             "complete, that a write-once key was written only once, that the writer's clock was right, or that",
@@ -91,11 +97,13 @@ public final class CheckReceiptCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        CheckpointVerifier trusted = keys.verifier();
+        Keyring keyring = keys.keyring();
         byte[] json = ProofFile.read(session(), file);
         byte[] value = valueFile == null ? null : ProofFile.read(session(), valueFile);
         try {
-            Receipt receipt = parse(json);
+            if (Bundle.isBundle(json)) { return checkBundle(json, keyring, format); }
+Receipt receipt = parse(json);
+CheckpointVerifier trusted = keyring.of(receipt);
             Checkpoint remembered = checkpointFile == null ? null : remembered(receipt, trusted);
             ProvedEntry proved = ReceiptVerifier.verify(withValue(receipt, value), trusted);
             print(proved, format, remembered == null ? null : compare(remembered, proved.checkpoint(), trusted));
@@ -105,7 +113,22 @@ public final class CheckReceiptCommand extends BaseCommand {
         }
     }
 
-    private static Receipt parse(byte[] json) throws ProofException {
+    private int checkBundle(byte[] json, Keyring keyring, OutputFormat format) throws IOException, ProofException {
+if (valueFile != null || checkpointFile != null) {
+throw new UsageException("--value and --checkpoint are for the receipt of one entry, and " + file + " is the bundle of a transaction");
+}
+ProvedTransaction proved;
+try { proved = BundleVerifier.verify(Bundle.parse(json), keyring);
+} catch (MalformedException e) { throw new ProofException(ProofException.Step.FORM, e.getMessage()); }
+if (format == OutputFormat.JSON) { out().line(BundleReport.json(proved));
+} else {
+out().line(session().style().good("✓") + " The receipt is valid: all of this transaction has happened");
+BundleReport.text(proved, out());
+}
+return ExitCode.DONE;
+}
+
+private static Receipt parse(byte[] json) throws ProofException {
         try {
             return Receipt.parse(json);
         } catch (MalformedException e) {
@@ -234,7 +257,7 @@ public final class CheckReceiptCommand extends BaseCommand {
     }
 
     /** Formats bytes unambiguously: a backslash in the text is doubled, unlike one that begins an escape. */
-    private static String exactly(byte[] bytes) {
+    static String exactly(byte[] bytes) {
         String text = Text.decode(bytes);
         return text == null ? Text.shown(bytes) : Text.printable(text.replace("\\", "\\\\"));
     }

@@ -1,5 +1,7 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.cli.LedgerOption;
+import picocli.CommandLine.Mixin;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import java.io.IOException;
@@ -14,16 +16,19 @@ import picocli.CommandLine.Command;
             "Blocks that are not signed yet are first read back from the disk and checked, which can take long",
             "after a large import. If the directory cannot be written to, the newest signed checkpoint is",
             "printed. Keep the note: 'verify --checkpoint' and 'prove-consistency --from' compare the ledger with",
-            "it later.",
+            "it later. With shards, --ledger is needed.",
             "",
             "Examples:",
             "  blockdb-cli checkpoint > today.checkpoint",
             "  blockdb-cli -d /mnt/copy checkpoint"
         })
 public final class CheckpointCommand extends BaseCommand {
-    @Override
+    @Mixin
+private LedgerOption ledger;
+
+@Override
     public Integer call() throws IOException {
-        out().text(new SigningSource(database(), messages()).checkpoint().note());
+        out().text(new SigningSource(ledger.one(database()), messages()).checkpoint().note());
         return ExitCode.DONE;
     }
 }

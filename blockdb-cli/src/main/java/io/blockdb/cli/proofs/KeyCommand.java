@@ -1,5 +1,9 @@
 package io.blockdb.cli.proofs;
 
+import java.util.ArrayList;
+import io.blockdb.cli.DatabaseSource;
+import io.blockdb.cli.LedgerOption;
+import picocli.CommandLine.Mixin;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.database.Database;
@@ -21,7 +25,7 @@ import picocli.CommandLine.Command;
             "",
             "Prints a line for each key that signs or has signed for this ledger, oldest first. 'check-receipt'",
             "takes these keys as --key, on separate lines or joined by commas. --output table shows which keys",
-            "still sign.",
+            "still sign. With shards, it prints the keys of all ledgers, in the order of the shards.",
             "",
             "Examples:",
             "  blockdb-cli key",
@@ -37,7 +41,10 @@ public final class KeyCommand extends BaseCommand {
             Column.number("retired_at_height", "RETIRED"),
             Column.text("vkey", "VERIFIER KEY"));
 
-    @Override
+    @Mixin
+private LedgerOption ledger;
+
+@Override
     protected List<OutputFormat> formats() {
         return RECORDS;
     }
@@ -51,7 +58,8 @@ public final class KeyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        List<LedgerKey> keys = database().reading(Database::keys);
+        List<LedgerKey> keys = new ArrayList<>();
+for (DatabaseSource source : ledger.all(database())) { keys.addAll(source.reading(Database::keys)); }
         if (format == OutputFormat.RAW) {
             for (LedgerKey key : keys) {
                 out().line(key.key().toString());

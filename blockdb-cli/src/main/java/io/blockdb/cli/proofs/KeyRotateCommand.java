@@ -1,5 +1,7 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.cli.LedgerOption;
+import picocli.CommandLine.Mixin;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.UsageException;
@@ -21,7 +23,7 @@ import picocli.CommandLine.Option;
             "The old key signs a checkpoint that covers the entry of the new key, and is then retired. What it",
             "signed stays valid. --receipt writes a receipt that proves the new key to anyone who trusts the old",
             "one. The new key is generated, or read from --signing-key. If a change is interrupted, the next one",
-            "completes it.",
+            "completes it. With shards, --ledger is needed.",
             "",
             "Use --lost if no key can sign any more, or if the record of what was signed is lost or belongs to",
             "another history. Nothing proves the new key then: you must give it to every verifier yourself.",
@@ -40,13 +42,16 @@ final class KeyRotateCommand extends BaseCommand {
             description = "Write the receipt of the new key's entry, under a checkpoint that the old key signed.")
     private @Nullable Path receiptFile;
 
-    @Override
+    @Mixin
+private LedgerOption ledger;
+
+@Override
     public Integer call() throws IOException {
         if (lost && receiptFile != null) {
             throw new UsageException("--receipt cannot be combined with --lost: no older key signs for the new one");
         }
         ReceiptFile.check(receiptFile);
-        KeyRotation rotation = database().signing(db -> db.rotateKey(lost));
+        KeyRotation rotation = ledger.one(database()).signing(db -> db.rotateKey(lost));
         for (VerifierKey retired : rotation.retired()) {
             messages().note("key " + retired.keyId() + " is retired; what it signed stays valid");
         }

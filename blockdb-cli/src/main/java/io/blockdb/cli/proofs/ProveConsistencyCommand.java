@@ -1,5 +1,7 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.cli.DatabaseSource;
+import io.blockdb.cli.ServedShards;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.UsageException;
@@ -45,9 +47,10 @@ public final class ProveConsistencyCommand extends BaseCommand {
     public Integer call() throws IOException {
         try {
             Checkpoint older = parse("--from", from);
-            String named = to;
+            DatabaseSource source = ledgerOf(older);
+String named = to;
             Checkpoint newer = named == null
-                    ? new SigningSource(database(), messages()).checkpoint(older.treeSize())
+                    ? new SigningSource(source, messages()).checkpoint(older.treeSize())
                     : parse("--to", named);
             if (!older.origin().equals(newer.origin())) {
                 messages()
@@ -55,7 +58,7 @@ public final class ProveConsistencyCommand extends BaseCommand {
                                 + "': give two of the same ledger");
                 return ExitCode.NO;
             }
-            Optional<ConsistencyProof> path = database().reading(db -> prove(db, older, newer));
+            Optional<ConsistencyProof> path = source.reading(db -> prove(db, older, newer));
             if (path.isEmpty()) {
                 return ExitCode.NO;
             }
@@ -69,7 +72,15 @@ public final class ProveConsistencyCommand extends BaseCommand {
         }
     }
 
-    private Checkpoint parse(String option, String file) throws IOException {
+    /** With shards, the checkpoint says which ledger is meant. */
+private DatabaseSource ledgerOf(Checkpoint older) throws IOException {
+DatabaseSource source = database();
+ServedShards shards = ServedShards.of(source);
+int shard = shards == null ? -1 : shards.layout().shardOf(older.origin().ledgerId());
+return shards == null || shard < 0 ? source : shards.shard(shard);
+}
+
+private Checkpoint parse(String option, String file) throws IOException {
         try {
             return ProofFile.checkpoint(session(), file);
         } catch (ProofException e) {

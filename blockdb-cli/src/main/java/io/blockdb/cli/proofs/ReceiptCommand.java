@@ -1,5 +1,7 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.cli.DatabaseSource;
+import io.blockdb.cli.LedgerOption;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.At;
 import io.blockdb.cli.BaseCommand;
@@ -31,7 +33,7 @@ import picocli.CommandLine.Parameters;
             "The receipt proves the key's newest entry, which may be a delete, or the entry that --sequence or",
             "--at selects. --sequence without KEY needs no index. If no signed checkpoint covers the entry, one",
             "is signed; otherwise the directory is only read. 'check-receipt' checks the receipt with the keys",
-            "that 'key' prints.",
+            "that 'key' prints. With shards, --sequence without KEY needs --ledger.",
             "",
             "Examples:",
             "  blockdb-cli receipt greeting > greeting.receipt",
@@ -65,7 +67,10 @@ public final class ReceiptCommand extends BaseCommand {
             description = "The newest entry as of the block of this height, or as of this time.")
     private @Nullable At at;
 
-    @Override
+    @Mixin
+private LedgerOption ledger;
+
+@Override
     public Integer call() throws IOException {
         if (sequence != null && at != null) {
             throw new UsageException("--sequence and --at both say which entry: give one of them");
@@ -77,7 +82,8 @@ public final class ReceiptCommand extends BaseCommand {
         byte[] key =
                 text == null ? null : Limits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", text));
         TableName name = table.toRead();
-        Receipt receipt = new SigningSource(database(), messages())
+        DatabaseSource source = key == null ? ledger.one(database()) : ledger.ofKey(database(), name, key);
+Receipt receipt = new SigningSource(source, messages())
                 .receipt(db -> key == null ? EntryKey.of(any(db)) : find(db, name, key));
         if (receipt == null) {
             return Failure.NOT_FOUND.report(messages());

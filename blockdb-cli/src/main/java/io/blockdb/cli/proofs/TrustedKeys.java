@@ -1,5 +1,7 @@
 package io.blockdb.cli.proofs;
 
+import java.util.function.Function;
+import io.blockdb.proof.Keyring;
 import io.blockdb.cli.UsageException;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.MalformedException;
@@ -37,6 +39,9 @@ public final class TrustedKeys {
         return verifier(signers, threshold);
     }
 
+/** Like {@link #verifier()}, for keys of any number of ledgers. */
+public Keyring keyring() { return trusting(signers, parsed -> new Keyring(parsed, threshold)); }
+
     /**
      * Parses verifier keys, one in each element.
      *
@@ -61,7 +66,11 @@ public final class TrustedKeys {
      * @throws UsageException if a key is invalid, or the threshold does not fit the number of signers
      */
     public static CheckpointVerifier verifier(List<String> signers, int threshold) {
-        List<Signer> parsed = new ArrayList<>();
+        return trusting(signers, parsed -> new CheckpointVerifier(parsed, threshold));
+}
+
+private static <T> T trusting(List<String> signers, Function<List<Signer>, T> verifier) {
+List<Signer> parsed = new ArrayList<>();
         for (String keys : signers) {
             List<VerifierKey> ofSigner = new ArrayList<>();
             for (String key : keys.strip().split(SEPARATOR, -1)) {
@@ -74,7 +83,7 @@ public final class TrustedKeys {
             parsed.add(new Signer(ofSigner));
         }
         try {
-            return new CheckpointVerifier(parsed, threshold);
+            return verifier.apply(parsed);
         } catch (IllegalArgumentException e) {
             throw new UsageException("--key, --threshold: " + e.getMessage());
         }

@@ -1,221 +1,138 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.base.LedgerId;
-import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.RemoteSource;
-import io.blockdb.cli.UsageException;
-import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.EntryKey;
-import io.blockdb.cli.database.Found;
-import io.blockdb.cli.database.Place;
-import io.blockdb.cli.output.Counts;
-import io.blockdb.cli.output.Messages;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.session.Session;
-import io.blockdb.client.LedgerConflictException;
-import io.blockdb.client.ProvedReceipt;
-import io.blockdb.client.StaleCheckpointException;
-import io.blockdb.client.TrustedLedger;
-import io.blockdb.client.UnprovedException;
-import io.blockdb.db.LedgerKey;
-import io.blockdb.db.Revision;
-import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
-import io.blockdb.proof.GrowthProof;
-import io.blockdb.proof.MerkleTree;
-import io.blockdb.proof.ProvedEntry;
-import io.blockdb.proof.Receipt;
-import io.blockdb.proof.Signer;
-import io.blockdb.proof.VerifierKey;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.DatabaseSource;
+import io.blockdb.cli.database.Found;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.Arrays;
+import io.blockdb.base.LedgerId;
+import io.blockdb.db.LedgerKey;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
-
+import io.blockdb.cli.RemoteSource;
+import io.blockdb.db.Revision;
+import io.blockdb.cli.ServedShards;
+import io.blockdb.cli.session.Session;
+import java.util.Set;
+import io.blockdb.proof.Signer;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.UsageException;
+import io.blockdb.proof.VerifierKey;
 /**
- * {@code get --verified}: accepts a value only with a valid receipt, of a ledger that continues the checkpoint
- * remembered for this user. Only this class and {@link LedgerMemory} load the client's classes for trusted ledgers, so
- * that other commands start faster.
+ * {@code get --verified}: decides which ledger must prove a key, and whose signatures count there. With shards, shard 0
+ * proves the layout first.
  *
  * <p>Threading: one thread; used once.
  */
 public final class VerifiedRead {
-    private final Session session;
-    private final DatabaseSource source;
-    private final SigningSource signing;
-    private final LedgerMemory memory;
-    private final LedgerId ledgerId;
-    private final List<VerifierKey> keys;
-    /** Whether the keys come from the database itself, and the user has not confirmed them. */
-    private final boolean firstContact;
+private final Session session;
+private final DatabaseSource source;
+private final LedgerMemory memory;
+private final @Nullable ServedShards shards;
 
-    private final TrustedLedger ledger;
+/** In the order of the shards. */
+private final List<LedgerId> ledgers;
 
-    /** @param given verifier keys that the user trusts; may be empty */
-    public VerifiedRead(Session session, DatabaseSource source, List<String> given) throws IOException {
-        this.session = session;
-        this.source = source;
-        this.signing = new SigningSource(source, session.messages());
-        this.memory = LedgerMemory.of(session.streams());
-        List<VerifierKey> named = named();
-        this.ledgerId = named.get(0).origin().ledgerId();
-        checkServer();
-        Set<VerifierKey> trusted = new LinkedHashSet<>(memory.keys(ledgerId));
-        trusted.addAll(TrustedKeys.parse("--verifier-key", given));
-        this.firstContact = trusted.isEmpty();
-        if (firstContact) {
-            trusted.addAll(named);
-        }
-        this.keys = List.copyOf(trusted);
-        CheckpointVerifier signers;
-        try {
-            signers = new CheckpointVerifier(List.of(new Signer(keys)), 1);
-        } catch (IllegalArgumentException e) {
-            throw new UsageException("--verifier-key: " + e.getMessage());
-        }
-        if (!signers.origin().ledgerId().equals(ledgerId)) {
-            throw new IOException("the key of --verifier-key belongs to ledger "
-                    + signers.origin().ledgerId() + ", and the database is ledger " + ledgerId + ". Nothing is shown");
-        }
-        this.ledger = new TrustedLedger(signers, memory.checkpoints(ledgerId), new Signed());
-    }
+private final Set<VerifierKey> trusted = new LinkedHashSet<>();
 
-    /** Refuses a server that serves another ledger than before: it could hide a changed history that way. */
-    private void checkServer() throws IOException {
-        if (source instanceof RemoteSource remote) {
-            LedgerId before = memory.ledgerOf(remote.address());
-            if (before != null && !before.equals(ledgerId)) {
-                throw new IOException(remote.address() + " served ledger " + before + " before, and serves ledger "
-                        + ledgerId + " now. Nothing is shown. If another database is served there on purpose, remove "
-                        + memory.server(remote.address()));
-            }
-        }
-    }
+/** Whether the keys come from the database itself, and the user has not confirmed them. */
+private final boolean firstContact;
 
-    /** The keys that the database lists. */
-    private List<VerifierKey> named() throws IOException {
-        List<VerifierKey> named =
-                source.reading(Database::keys).stream().map(LedgerKey::key).toList();
-        if (named.isEmpty()) {
-            throw new IOException("the database lists no key that signs for it: nothing can be proved");
-        }
-        return named;
-    }
+/** @param given verifier keys that the user trusts; may be empty */
+public VerifiedRead(Session session, DatabaseSource source, List<String> given) throws IOException {
+this.session = session;
+this.source = source;
+this.memory = LedgerMemory.of(session.streams());
+List<VerifierKey> named = named(source);
+this.shards = ServedShards.of(source);
+this.ledgers = shards == null ? List.of(named.get(0).origin().ledgerId()) : shards.layout().ledgers();
+checkServer();
+for (LedgerId ledger : ledgers) { trusted.addAll(memory.keys(ledger)); }
+trust(TrustedKeys.parse("--verifier-key", given));
+this.firstContact = trusted.isEmpty();
+if (firstContact) {
+trusted.addAll(named);
+for (int shard = 1; shards != null && shard < ledgers.size(); shard++) { trusted.addAll(named(shards.shard(shard))); }
+}
+}
 
-    /** Gets checkpoints and consistency proofs from the database. */
-    private final class Signed implements TrustedLedger.Source {
-        @Override
-        public Checkpoint checkpoint(long atLeast) {
-            try {
-                return signing.checkpoint(atLeast);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
+private void trust(List<VerifierKey> given) throws IOException {
+for (VerifierKey key : given) {
+if (!ledgers.contains(key.origin().ledgerId())) {
+throw new IOException("the key of --verifier-key belongs to ledger " + key.origin().ledgerId() + ", and the database is ledger " + ledgers.get(0) + ". Nothing is shown");
+}
+trusted.add(key);
+}
+}
 
-        @Override
-        public @Nullable GrowthProof growth(long from, long to) {
-            try {
-                return new GrowthProof(source.reading(db -> db.consistency(from, to)), null);
-            } catch (IllegalArgumentException e) {
-                return null; // the ledger does not have that many blocks
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-    }
+/** Refuses a server that serves another ledger than before: it could hide a changed history that way. */
+private void checkServer() throws IOException {
+if (source instanceof RemoteSource remote) {
+LedgerId before = memory.ledgerOf(remote.address());
+if (before != null && !before.equals(ledgers.get(0))) {
+throw new IOException(remote.address() + " served ledger " + before + " before, and serves ledger " + ledgers.get(0) + " now. Nothing is shown. If another database is served there on purpose, remove " + memory.server(remote.address()));
+} } }
 
-    /** Returns the revision as its receipt proves it, or null if it is not proved; then an error was printed. */
-    @Nullable
-    public Found proved(Revision found) throws IOException {
-        try {
-            Checkpoint before = ledger.remembered();
-            Receipt receipt = Objects.requireNonNull(
-                    signing.receipt(db -> new EntryKey(found.sequence(), found.table(), found.key())));
-            ProvedReceipt proved = ledger.check(receipt, before);
-            ProvedEntry entry = proved.entry();
-            byte[] value = entry.value();
-            if (!entry.table().equals(found.table()) || !Arrays.equals(entry.key(), found.key()) || value == null) {
-                session.messages().error("the receipt does not belong to this key and value. The value is not shown");
-                return null;
-            }
-            remember();
-            return new Found(
-                    new Revision(
-                            entry.table(),
-                            entry.key(),
-                            entry.sequence(),
-                            Revision.State.PRESENT,
-                            value,
-                            entry.expiresAt(),
-                            -1),
-                    new Place(entry.height(), MerkleTree.leafHash(receipt.header()), entry.timestamp()));
-        } catch (LedgerConflictException e) {
-            tell(e);
-        } catch (StaleCheckpointException | UnprovedException e) {
-            tell(e);
-        }
-        return null;
-    }
+/** The keys that a ledger lists. */
+private static List<VerifierKey> named(DatabaseSource ledger) throws IOException {
+List<VerifierKey> named = ledger.reading(Database::keys).stream().map(LedgerKey::key).toList();
+if (named.isEmpty()) { throw new IOException("the database lists no key that signs for it: nothing can be proved"); }
+return named;
+}
 
-    /** Whether the ledger continues the remembered checkpoint. If not, an error was printed. */
-    public boolean continues() throws IOException {
-        try {
-            ledger.newest();
-            remember();
-            return true;
-        } catch (LedgerConflictException e) {
-            tell(e);
-        } catch (StaleCheckpointException | UnprovedException e) {
-            tell(e);
-        }
-        return false;
-    }
+/** Returns the revision as its receipt proves it, or null if it is not proved; then an error was printed. */
+public @Nullable Found proved(Revision found) throws IOException {
+VerifiedLedger ledger = ledgerOf(found.table(), found.key());
+Found proved = ledger == null ? null : ledger.proved(found);
+if (proved != null) { remember(); }
+return proved;
+}
 
-    /** Remembers the keys of the ledger and the server's ledger, once something was proved. */
-    private void remember() throws IOException {
-        if (!keys.equals(memory.keys(ledgerId))) {
-            memory.rememberKeys(ledgerId, keys);
-        }
-        if (source instanceof RemoteSource remote && memory.ledgerOf(remote.address()) == null) {
-            memory.rememberLedger(remote.address(), ledgerId);
-        }
-        if (firstContact) {
-            session.messages()
-                    .note("ledger " + ledgerId
-                            + " is seen for the first time: its key is trusted from now on. Compare it"
-                            + " with the one that its owner gives you: " + keys.get(keys.size() - 1));
-        }
-    }
+/** Whether the ledger of a key continues the remembered checkpoint. If not, an error was printed. */
+public boolean continues(TableName table, byte[] key) throws IOException {
+VerifiedLedger ledger = ledgerOf(table, key);
+boolean continues = ledger != null && ledger.continues();
+if (continues) { remember(); }
+return continues;
+}
 
-    private void tell(RuntimeException e) {
-        session.messages().error(e.getMessage() + ". Nothing is shown");
-        if (e instanceof UnprovedException) {
-            session.messages()
-                    .line("If the key of the ledger was changed, ask its owner for the new one and give it with"
-                            + " --verifier-key.");
-        }
-    }
+/** Null if the layout is not proved; then an error was printed. */
+private @Nullable VerifiedLedger ledgerOf(TableName table, byte[] key) throws IOException {
+if (shards == null) { return verified(0, source); }
+DatabaseSource first = signedByTrusted(shards, 0);
+ServedShards signed = ServedShards.of(first);
+if (signed == null || !signed.layout().equals(shards.layout())) { throw new IOException("the server has given two different layouts of its shards. Nothing is shown"); }
+if (!verified(0, first).has(signed.receipt())) { return null; }
+for (VerifierKey founder : shards.layout().firstKeys()) {
+if (keys(founder.origin().ledgerId()).isEmpty()) { trusted.add(founder); }
+}
+int shard = shards.shardOf(table, key);
+return verified(shard, shard == 0 ? first : signedByTrusted(shards, shard));
+}
 
-    private void tell(LedgerConflictException e) throws IOException {
-        Messages messages = session.messages();
-        messages.error("the history of this ledger was changed: "
-                + Counts.format(e.remembered().treeSize(), "block")
-                + " were seen before, and the " + Counts.format(e.received().treeSize(), "block")
-                + " that it has now do not continue them. Nothing is shown");
-        messages.line(
-                "Either somebody rewrote the ledger, or an older backup was restored: ask whoever runs the database.");
-        messages.line("The evidence, two signed checkpoints: "
-                + Text.printable(memory.checkpoint(ledgerId).toString()) + " (seen before) and "
-                + Text.printable(
-                        memory.keepEvidence(ledgerId, e.received().note()).toString()) + " (now).");
-        for (VerifierKey key : e.convicted()) {
-            messages.line("Key " + key.keyId() + " signed both, which proves that it signed two histories.");
-        }
-        messages.line("To trust the history that it has now, remove the first of the two files.");
-    }
+/** If the member that answers may sign with a key that is not trusted, all members of the shard are asked. */
+private DatabaseSource signedByTrusted(ServedShards served, int shard) throws IOException {
+return trusted.containsAll(named(served.shard(shard))) ? served.shard(shard) : served.cosigned(shard);
+}
+
+private VerifiedLedger verified(int shard, DatabaseSource ledger) {
+try {
+Signer signer = new Signer(keys(ledgers.get(shard)));
+return new VerifiedLedger(session, ledger, memory, new CheckpointVerifier(List.of(signer), 1));
+} catch (IllegalArgumentException e) { throw new UsageException("--verifier-key: " + e.getMessage() + " for ledger " + ledgers.get(shard)); }
+}
+
+private List<VerifierKey> keys(LedgerId ledger) { return trusted.stream().filter(key -> key.origin().ledgerId().equals(ledger)).toList(); }
+
+/** Remembers the keys of the ledgers and the server's ledger, once something was proved. */
+private void remember() throws IOException {
+for (LedgerId ledger : ledgers) {
+List<VerifierKey> keys = keys(ledger);
+if (!keys.equals(memory.keys(ledger))) { memory.rememberKeys(ledger, keys); }
+if (firstContact) {
+session.messages().note("ledger " + ledger + " is seen for the first time: its key is trusted from now on. Compare it" + " with the one that its owner gives you: " + keys.get(keys.size() - 1));
+} }
+if (source instanceof RemoteSource remote && memory.ledgerOf(remote.address()) == null) { memory.rememberLedger(remote.address(), ledgers.get(0)); }
+}
 }

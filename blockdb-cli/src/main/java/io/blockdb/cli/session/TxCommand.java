@@ -5,16 +5,16 @@ import io.blockdb.cli.UsageException;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code tx}: runs a script as one transaction. */
+/** {@code tx}: runs a script as one transaction, or proves a transaction. */
 @Command(
         name = "tx",
-        description = "Run a script of commands as one transaction.",
-        subcommands = TxRunCommand.class,
-        synopsisSubcommandLabel = "run",
+        description = "Run a script as one transaction, or prove a transaction.",
+        subcommands = {TxRunCommand.class, TxReceiptCommand.class},
+        synopsisSubcommandLabel = "(run | receipt)",
         footer = {"", "Example:", "  blockdb-cli tx run transfer.txt"})
 public final class TxCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
-        throw new UsageException("tx needs run; see 'blockdb-cli tx --help'");
+        throw new UsageException("tx needs run or receipt; see 'blockdb-cli tx --help'");
     }
 }

@@ -1,0 +1,161 @@
+package io.blockdb.cli.proofs;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.cli.DatabaseSource;
+import io.blockdb.cli.RemoteSource;
+import io.blockdb.cli.UsageException;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.EntryKey;
+import io.blockdb.cli.database.Found;
+import io.blockdb.cli.database.Place;
+import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.session.Session;
+import io.blockdb.client.LedgerConflictException;
+import io.blockdb.client.ProvedReceipt;
+import io.blockdb.client.StaleCheckpointException;
+import io.blockdb.client.TrustedLedger;
+import io.blockdb.client.UnprovedException;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Revision;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MerkleTree;
+import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.Signer;
+import io.blockdb.proof.VerifierKey;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One ledger of a {@link VerifiedRead}: accepts a value only with a valid receipt, whose checkpoint continues the one
+ * remembered for this user. Only this class and {@link LedgerMemory} load the client's classes for trusted ledgers, so
+ * that other commands start faster.
+ *
+ * <p>Threading: one thread; used once.
+ */
+final class VerifiedLedger {
+    private final Session session;
+    private final DatabaseSource source;
+    private final SigningSource signing;
+    private final LedgerMemory memory;
+    private final LedgerId ledgerId;
+    private final TrustedLedger ledger;
+
+VerifiedLedger(Session session, DatabaseSource source, LedgerMemory memory, CheckpointVerifier signers) {
+this.session = session;
+this.source = source;
+this.signing = new SigningSource(source, session.messages());
+this.memory = memory;
+this.ledgerId = signers.origin().ledgerId();
+this.ledger = new TrustedLedger(signers, memory.checkpoints(ledgerId), new Signed());
+}
+
+/** Gets checkpoints and consistency proofs from the database. */
+    private final class Signed implements TrustedLedger.Source {
+        @Override
+        public Checkpoint checkpoint(long atLeast) {
+            try {
+                return signing.checkpoint(atLeast);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        @Override
+        public @Nullable GrowthProof growth(long from, long to) {
+            try {
+                return new GrowthProof(source.reading(db -> db.consistency(from, to)), null);
+            } catch (IllegalArgumentException e) {
+                return null; // the ledger does not have that many blocks
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    /** Returns the revision as its receipt proves it, or null if it is not proved; then an error was printed. */
+    @Nullable
+    Found proved(Revision found) throws IOException {
+        try {
+            Checkpoint before = ledger.remembered();
+            Receipt receipt = Objects.requireNonNull(
+                    signing.receipt(db -> new EntryKey(found.sequence(), found.table(), found.key())));
+            ProvedReceipt proved = ledger.check(receipt, before);
+            ProvedEntry entry = proved.entry();
+            byte[] value = entry.value();
+            if (!entry.table().equals(found.table()) || !Arrays.equals(entry.key(), found.key()) || value == null) {
+                session.messages().error("the receipt does not belong to this key and value. The value is not shown");
+                return null;
+            }
+            return new Found(
+                    new Revision(
+                            entry.table(),
+                            entry.key(),
+                            entry.sequence(),
+                            Revision.State.PRESENT,
+                            value,
+                            entry.expiresAt(),
+                            -1),
+                    new Place(entry.height(), MerkleTree.leafHash(receipt.header()), entry.timestamp()));
+        } catch (LedgerConflictException e) {
+            tell(e);
+        } catch (StaleCheckpointException | UnprovedException e) {
+            tell(e);
+        }
+        return null;
+    }
+
+    /** Whether the ledger continues the remembered checkpoint. If not, an error was printed. */
+    boolean continues() throws IOException { return passes(ledger::newest); }
+
+/** Whether the remembered history has the entry of a receipt. If not, an error was printed. */
+boolean has(Receipt receipt) throws IOException { return passes(() -> ledger.check(receipt, null)); }
+
+private boolean passes(Runnable check) throws IOException {
+try { check.run();
+            return true;
+        } catch (LedgerConflictException e) {
+            tell(e);
+        } catch (StaleCheckpointException | UnprovedException e) {
+            tell(e);
+        }
+        return false;
+    }
+
+    private void tell(RuntimeException e) {
+        session.messages().error(e.getMessage() + ". Nothing is shown");
+        if (e instanceof UnprovedException) {
+            session.messages()
+                    .line("If the key of the ledger was changed, ask its owner for the new one and give it with"
+                            + " --verifier-key.");
+        }
+    }
+
+    private void tell(LedgerConflictException e) throws IOException {
+        Messages messages = session.messages();
+        messages.error("the history of this ledger was changed: "
+                + Counts.format(e.remembered().treeSize(), "block")
+                + " were seen before, and the " + Counts.format(e.received().treeSize(), "block")
+                + " that it has now do not continue them. Nothing is shown");
+        messages.line(
+                "Either somebody rewrote the ledger, or an older backup was restored: ask whoever runs the database.");
+        messages.line("The evidence, two signed checkpoints: "
+                + Text.printable(memory.checkpoint(ledgerId).toString()) + " (seen before) and "
+                + Text.printable(
+                        memory.keepEvidence(ledgerId, e.received().note()).toString()) + " (now).");
+        for (VerifierKey key : e.convicted()) {
+            messages.line("Key " + key.keyId() + " signed both, which proves that it signed two histories.");
+        }
+        messages.line("To trust the history that it has now, remove the first of the two files.");
+    }
+}

@@ -122,7 +122,9 @@ final class GetCommand extends BaseCommand {
         VerifiedRead proof = verified ? new VerifiedRead(session(), database(), verifierKeys) : null;
         Optional<Found> found = database().reading(db -> find(db, name, exact, format == OutputFormat.JSON));
         if (found.isEmpty()) {
-            return proof == null || proof.continues(name, exact) ? Failure.NOT_FOUND.report(messages()) : ExitCode.COULD_NOT;
+            return proof == null || proof.continues(name, exact)
+                    ? Failure.NOT_FOUND.report(messages())
+                    : ExitCode.COULD_NOT;
         }
         Revision revision = found.get().revision();
         if (revision.value() == null) {

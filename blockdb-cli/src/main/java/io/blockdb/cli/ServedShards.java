@@ -1,13 +1,14 @@
 package io.blockdb.cli;
 
-import java.io.IOException;
-import io.blockdb.proof.MalformedException;
-import org.jspecify.annotations.Nullable;
-import io.blockdb.proof.Receipt;
+import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.cli.remote.RemoteProofs;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.base.TableName;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The shards that a server says it has. Each ledger can be used as a database of its own.
  *
@@ -17,24 +18,35 @@ import io.blockdb.base.TableName;
  */
 public record ServedShards(RemoteDatabase server, Receipt receipt, ShardLayout layout) {
 
-/** Asks for the shards. Returns null for a directory, and for a server with one ledger. */
-public static @Nullable ServedShards of(DatabaseSource source) throws IOException {
-RemoteDatabase server = serverOf(source);
-Receipt receipt = server == null ? null : RemoteProofs.layout(server);
-try { return server == null || receipt == null ? null : new ServedShards(server, receipt, ShardLayout.of(receipt));
-} catch (MalformedException e) { throw new IOException("the server's answer is not understood: " + e.getMessage(), e); }
-}
+    /** Asks for the shards. Returns null for a directory, and for a server with one ledger. */
+    public static @Nullable ServedShards of(DatabaseSource source) throws IOException {
+        RemoteDatabase server = serverOf(source);
+        Receipt receipt = server == null ? null : RemoteProofs.layout(server);
+        try {
+            return server == null || receipt == null
+                    ? null
+                    : new ServedShards(server, receipt, ShardLayout.of(receipt));
+        } catch (MalformedException e) {
+            throw new IOException("the server's answer is not understood: " + e.getMessage(), e);
+        }
+    }
 
-static @Nullable RemoteDatabase serverOf(DatabaseSource source) throws IOException {
-return source instanceof RemoteSource ? source.reading(RemoteDatabase.class::cast) : null;
-}
+    static @Nullable RemoteDatabase serverOf(DatabaseSource source) throws IOException {
+        return source instanceof RemoteSource ? source.reading(RemoteDatabase.class::cast) : null;
+    }
 
-/** The shard of a key. System tables are those of shard 0. */
-public int shardOf(TableName table, byte[] key) { return table.isSystem() ? 0 : layout.shardOf(table, key); }
+    /** The shard of a key. System tables are those of shard 0. */
+    public int shardOf(TableName table, byte[] key) {
+        return table.isSystem() ? 0 : layout.shardOf(table, key);
+    }
 
-/** The ledger of a shard. */
-public DatabaseSource shard(int shard) { return new RemoteSource(RemoteProofs.ledger(server, layout.ledger(shard), false)); }
+    /** The ledger of a shard. */
+    public DatabaseSource shard(int shard) {
+        return new RemoteSource(RemoteProofs.ledger(server, layout.ledger(shard), false));
+    }
 
-/** Like {@link #shard}, with the signatures of all members that hold it. */
-public DatabaseSource cosigned(int shard) { return new RemoteSource(RemoteProofs.ledger(server, layout.ledger(shard), true)); }
+    /** Like {@link #shard}, with the signatures of all members that hold it. */
+    public DatabaseSource cosigned(int shard) {
+        return new RemoteSource(RemoteProofs.ledger(server, layout.ledger(shard), true));
+    }
 }

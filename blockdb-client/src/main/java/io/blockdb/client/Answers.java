@@ -1,8 +1,8 @@
 package io.blockdb.client;
 
-import io.blockdb.proof.Bundle;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
+import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
@@ -11,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,7 +51,8 @@ final class Answers {
                 json.number("height"),
                 hash(json),
                 json.number("timestamp"),
-                Boolean.TRUE.equals(json.flagOrNull("existing")), json.textOrNull("tx_id"));
+                Boolean.TRUE.equals(json.flagOrNull("existing")),
+                json.textOrNull("tx_id"));
     }
 
     static LedgerId ledgerId(Json json) {
@@ -72,8 +72,8 @@ final class Answers {
     }
 
     /** The answer to a get, which must be about the key that was asked for, and the ledger that gave it. */
-static Map.Entry<LedgerId, Revision> found(Answer answer, Key key) {
-Json json = success(answer);
+    static Map.Entry<LedgerId, Revision> found(Answer answer, Key key) {
+        Json json = success(answer);
         if (!new Key(json.text("table"), json.bytes("key")).equals(key)) {
             throw new MalformedAnswerException("the answer is about a different key than the one requested");
         }
@@ -235,11 +235,14 @@ Json json = success(answer);
     }
 
     static Bundle bundle(Answer answer) {
-try { return Bundle.parse(answer.body());
-} catch (MalformedException e) { throw new MalformedAnswerException("the answer is not a bundle: " + e.getMessage(), e); }
-}
+        try {
+            return Bundle.parse(answer.body());
+        } catch (MalformedException e) {
+            throw new MalformedAnswerException("the answer is not a bundle: " + e.getMessage(), e);
+        }
+    }
 
-static Receipt receipt(Answer answer) {
+    static Receipt receipt(Answer answer) {
         try {
             return Receipt.parse(answer.body());
         } catch (MalformedException e) {

@@ -1,22 +1,17 @@
 package io.blockdb.client;
 
-import io.blockdb.proof.Keyring;
 import io.blockdb.base.LedgerId;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProvedEntry;
-import io.blockdb.proof.Receipt;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,20 +55,16 @@ public final class BlockDbClient implements AutoCloseable {
     private final int answerLengthMax;
     private final Writes writes;
     private final ServedProofs proofs;
-private final @Nullable TrustedDatabase trusted;
+    private final @Nullable TrustedDatabase trusted;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
     BlockDbClient(
-            Transport transport,
-            Duration timeout,
-            int answerLengthMax,
-            @Nullable Keyring keys,
-            CheckpointStore store) {
+            Transport transport, Duration timeout, int answerLengthMax, @Nullable Keyring keys, CheckpointStore store) {
         this.transport = transport;
         this.timeout = timeout;
         this.answerLengthMax = answerLengthMax;
         this.proofs = new ServedProofs(transport, timeout, false);
-this.trusted = keys == null ? null : new TrustedDatabase(keys, store, proofs);
+        this.trusted = keys == null ? null : new TrustedDatabase(keys, store, proofs);
         TablePolicies policies = new TablePolicies(transport, Call.get("/api/v1/tables", Call.JSON, timeout));
         this.writes = new Writes(
                 transport,
@@ -209,16 +200,19 @@ this.trusted = keys == null ? null : new TrustedDatabase(keys, store, proofs);
     }
 
     /** Like {@link #get(Key)}, for the state of all shards at the {@link Page#cut} of an earlier answer. */
-public Optional<Revision> getAt(Key key, String cut) { return get(key, cut).await(); }
+    public Optional<Revision> getAt(Key key, String cut) {
+        return get(key, cut).await();
+    }
 
-private Pending<Optional<Revision>> get(Key key, @Nullable Object at) {
-Call call = read(Paths.ofKey("/api/v1/get/", key).with("at", at));
-Pending<Optional<Revision>> pending = new Pending<>();
-return pending.endingAs(pending.now(call, transport.found(call, answer -> Answers.found(answer, key)))
-.thenCompose(found -> found.isEmpty() || trusted == null ? CompletableFuture.completedFuture(found)
-: trusted.checkRelated(found.get().getKey()).thenApply(related -> found))
-.thenApply(found -> found.map(Map.Entry::getValue)));
-}
+    private Pending<Optional<Revision>> get(Key key, @Nullable Object at) {
+        Call call = read(Paths.ofKey("/api/v1/get/", key).with("at", at));
+        Pending<Optional<Revision>> pending = new Pending<>();
+        return pending.endingAs(pending.now(call, transport.found(call, answer -> Answers.found(answer, key)))
+                .thenCompose(found -> found.isEmpty() || trusted == null
+                        ? CompletableFuture.completedFuture(found)
+                        : trusted.checkRelated(found.get().getKey()).thenApply(related -> found))
+                .thenApply(found -> found.map(Map.Entry::getValue)));
+    }
 
     /**
      * The keys of a table and their values, as of one moment. Pages are fetched as they are needed, so the iterator can
@@ -274,7 +268,10 @@ return pending.endingAs(pending.now(call, transport.found(call, answer -> Answer
     public Iterable<Revision> history(Key key) {
         return () -> new Listing<>(cursor -> {
             Call call = read(Paths.ofKey("/api/v1/history/", key).with("cursor", cursor));
-            return transport.found(call, answer -> Answers.history(answer, key)).await().orElse(new Page<>(List.of(), null));
+            return transport
+                    .found(call, answer -> Answers.history(answer, key))
+                    .await()
+                    .orElse(new Page<>(List.of(), null));
         });
     }
 
@@ -397,10 +394,13 @@ return pending.endingAs(pending.now(call, transport.found(call, answer -> Answer
      * @throws IllegalStateException if the client has no verifier keys
      */
     public Optional<ProvedReceipt> receipt(Key key) {
-        return trusted().receipt(key, null); }
+        return trusted().receipt(key, null);
+    }
 
-/** Like {@link #receipt(Key)}, for the key's entry with the given sequence number. */
-public Optional<ProvedReceipt> receipt(Key key, long sequence) { return trusted().receipt(key, sequence); }
+    /** Like {@link #receipt(Key)}, for the key's entry with the given sequence number. */
+    public Optional<ProvedReceipt> receipt(Key key, long sequence) {
+        return trusted().receipt(key, sequence);
+    }
 
     /**
      * Like {@link #receipt(Key)}, for the entry with the given sequence number.
@@ -408,15 +408,18 @@ public Optional<ProvedReceipt> receipt(Key key, long sequence) { return trusted(
      * @throws RefusedException if there is no such entry
      * @throws IllegalStateException if there are shards, because each has an entry with this number
      */
-public ProvedReceipt receipt(long sequence) {
-List<LedgerId> ledgers = trusted().all();
-if (ledgers.size() > 1) { throw new IllegalStateException("each shard has its own sequence numbers: also give the ledger or the key"); }
-return receipt(ledgers.get(0), sequence);
-}
+    public ProvedReceipt receipt(long sequence) {
+        List<LedgerId> ledgers = trusted().all();
+        if (ledgers.size() > 1) {
+            throw new IllegalStateException("each shard has its own sequence numbers: also give the ledger or the key");
+        }
+        return receipt(ledgers.get(0), sequence);
+    }
 
-/** Like {@link #receipt(long)}, in one ledger, such as {@link Commit#ledgerId}. */
-public ProvedReceipt receipt(LedgerId ledger, long sequence) {
-return trusted().receipt(ledger, sequence)
+    /** Like {@link #receipt(long)}, in one ledger, such as {@link Commit#ledgerId}. */
+    public ProvedReceipt receipt(LedgerId ledger, long sequence) {
+        return trusted()
+                .receipt(ledger, sequence)
                 .orElseThrow(() -> new RefusedException(new Problem(
                         404, true, "NotFound", "no entry " + sequence, List.of(), -1, null, -1, null, null)));
     }
@@ -450,7 +453,9 @@ return trusted().receipt(ledger, sequence)
      * @throws UnprovedException if the bundle is invalid, or is for another transaction
      * @throws LedgerConflictException if one of its checkpoints does not continue the remembered one
      */
-public ProvedBundle bundle(String transaction) { return trusted().bundle(transaction); }
+    public ProvedBundle bundle(String transaction) {
+        return trusted().bundle(transaction);
+    }
 
     /**
      * Returns the ledger's newest signed checkpoint after checking that it continues the remembered one, and remembers
@@ -463,18 +468,23 @@ public ProvedBundle bundle(String transaction) { return trusted().bundle(transac
      * @throws IllegalStateException if the client has no verifier keys
      */
     public Checkpoint checkpoint() {
-        return trusted().newest(trusted().all().get(0)); }
+        return trusted().newest(trusted().all().get(0));
+    }
 
-/** Like {@link #checkpoint}, for all ledgers, in the order of the shards. */
-public List<Checkpoint> checkpoints() { return trusted().all().stream().map(trusted()::newest).toList(); }
+    /** Like {@link #checkpoint}, for all ledgers, in the order of the shards. */
+    public List<Checkpoint> checkpoints() {
+        return trusted().all().stream().map(trusted()::newest).toList();
+    }
 
     /** The newest checkpoint that this client has trusted; null if there was none yet. */
     public @Nullable Checkpoint rememberedCheckpoint() {
         return trusted().remembered();
     }
 
-/** Like {@link #rememberedCheckpoint()}, for the ledger of any shard. */
-public @Nullable Checkpoint rememberedCheckpoint(LedgerId ledger) { return trusted().remembered(ledger); }
+    /** Like {@link #rememberedCheckpoint()}, for the ledger of any shard. */
+    public @Nullable Checkpoint rememberedCheckpoint(LedgerId ledger) {
+        return trusted().remembered(ledger);
+    }
 
     /**
      * Returns the proof that the first {@code from} blocks of the ledger are the beginning of its first {@code to}
@@ -483,10 +493,13 @@ public @Nullable Checkpoint rememberedCheckpoint(LedgerId ledger) { return trust
      * @throws RefusedException if {@code from} is larger than {@code to}, or the ledger has fewer blocks
      */
     public GrowthProof consistency(long from, long to) {
-        return proofs.consistency(null, from, to); }
+        return proofs.consistency(null, from, to);
+    }
 
-/** Like {@link #consistency(long, long)}, for the ledger of any shard. */
-public GrowthProof consistency(LedgerId ledger, long from, long to) { return proofs.consistency(ledger, from, to); }
+    /** Like {@link #consistency(long, long)}, for the ledger of any shard. */
+    public GrowthProof consistency(LedgerId ledger, long from, long to) {
+        return proofs.consistency(ledger, from, to);
+    }
 
     /**
      * The verifier keys that the server publishes, of all its ledgers. Proofs checked with keys from this source are only
@@ -511,15 +524,19 @@ public GrowthProof consistency(LedgerId ledger, long from, long to) { return pro
     }
 
     /** The write is done, so it does not fail because a further question about its ledger gets no answer. */
-private CompletableFuture<Commit> checked(Commit commit) {
-if (trusted == null) { return CompletableFuture.completedFuture(commit); }
-return trusted.checkRelated(commit.ledgerId()).handle((related, failure) -> {
-if (failure != null && Pending.unwrapped(failure) instanceof UnprovedException foreign) { throw foreign; }
-return commit;
-});
-}
+    private CompletableFuture<Commit> checked(Commit commit) {
+        if (trusted == null) {
+            return CompletableFuture.completedFuture(commit);
+        }
+        return trusted.checkRelated(commit.ledgerId()).handle((related, failure) -> {
+            if (failure != null && Pending.unwrapped(failure) instanceof UnprovedException foreign) {
+                throw foreign;
+            }
+            return commit;
+        });
+    }
 
-// ---- Closing
+    // ---- Closing
 
     /**
      * Ends calls in progress and watches, and frees the client's threads and connections. Later calls throw an

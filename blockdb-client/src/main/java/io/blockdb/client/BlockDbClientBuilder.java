@@ -1,7 +1,6 @@
 package io.blockdb.client;
 
 import io.blockdb.proof.Keyring;
-import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;

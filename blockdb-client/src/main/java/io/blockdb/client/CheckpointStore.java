@@ -36,11 +36,12 @@ public interface CheckpointStore {
      *
      * @throws UnsupportedOperationException unless the implementation overrides it
      */
-default CheckpointStore ofLedger(LedgerId ledger) {
-throw new UnsupportedOperationException("a cluster with shards has several checkpoints: implement ofLedger in " + getClass().getName());
-}
+    default CheckpointStore ofLedger(LedgerId ledger) {
+        throw new UnsupportedOperationException("a cluster with shards has several checkpoints: implement ofLedger in "
+                + getClass().getName());
+    }
 
-/** A store that lasts as long as the program. The first checkpoint of each run is accepted without comparison. */
+    /** A store that lasts as long as the program. The first checkpoint of each run is accepted without comparison. */
     static CheckpointStore inMemory() {
         return new MemoryCheckpointStore();
     }

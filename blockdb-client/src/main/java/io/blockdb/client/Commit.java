@@ -1,8 +1,8 @@
 package io.blockdb.client;
 
-import org.jspecify.annotations.Nullable;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The position of a write in the ledger, as the server reports it. {@link BlockDbClient#receipt(LedgerId, long)}
@@ -24,10 +24,18 @@ public record Commit(
         long height,
         Hash blockHash,
         long timestamp,
-        boolean existing, @Nullable String transaction) {
+        boolean existing,
+        @Nullable String transaction) {
 
-/** A write to one ledger. */
-public Commit(LedgerId ledgerId, long sequence, int operations, long height, Hash blockHash, long timestamp, boolean existing) {
-this(ledgerId, sequence, operations, height, blockHash, timestamp, existing, null);
-}
+    /** A write to one ledger. */
+    public Commit(
+            LedgerId ledgerId,
+            long sequence,
+            int operations,
+            long height,
+            Hash blockHash,
+            long timestamp,
+            boolean existing) {
+        this(ledgerId, sequence, operations, height, blockHash, timestamp, existing, null);
+    }
 }

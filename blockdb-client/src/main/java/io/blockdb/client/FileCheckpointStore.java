@@ -72,9 +72,11 @@ final class FileCheckpointStore implements CheckpointStore {
     }
 
     @Override
-public CheckpointStore ofLedger(LedgerId ledger) { return new FileCheckpointStore(beside("." + ledger)); }
+    public CheckpointStore ofLedger(LedgerId ledger) {
+        return new FileCheckpointStore(beside("." + ledger));
+    }
 
-private void write(Checkpoint next) throws IOException {
+    private void write(Checkpoint next) throws IOException {
         Path written = beside(".new");
         try (FileChannel channel = FileChannel.open(
                 written, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {

@@ -51,9 +51,11 @@ public final class Find {
     }
 
     /** Searches the state of all shards at the {@link Page#cut} of an earlier answer. */
-public Find at(String cut) { return with("at", cut); }
+    public Find at(String cut) {
+        return with("at", cut);
+    }
 
-/** Searches the state of a past time. */
+    /** Searches the state of a past time. */
     public Find at(Instant time) {
         return with("at", time);
     }

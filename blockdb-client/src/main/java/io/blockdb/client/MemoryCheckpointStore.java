@@ -1,19 +1,21 @@
 package io.blockdb.client;
 
-import java.util.concurrent.ConcurrentHashMap;
 import io.blockdb.base.LedgerId;
-import java.util.Map;
 import io.blockdb.proof.Checkpoint;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the checkpoint as long as the program runs. */
 final class MemoryCheckpointStore implements CheckpointStore {
     private final Map<LedgerId, CheckpointStore> others = new ConcurrentHashMap<>();
-private @Nullable Checkpoint newest;
+    private @Nullable Checkpoint newest;
 
-@Override
-public CheckpointStore ofLedger(LedgerId ledger) { return others.computeIfAbsent(ledger, unused -> new MemoryCheckpointStore()); }
+    @Override
+    public CheckpointStore ofLedger(LedgerId ledger) {
+        return others.computeIfAbsent(ledger, unused -> new MemoryCheckpointStore());
+    }
 
     @Override
     public synchronized @Nullable Checkpoint load() {

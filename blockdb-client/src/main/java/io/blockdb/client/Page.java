@@ -10,10 +10,13 @@ import org.jspecify.annotations.Nullable;
  * @param cursor requests the next part; null if this is the last one
  * @param cut with shards, the moment that a scan or search has read, for {@link Scan#at(String)}; otherwise null
  */
-public record Page<T>(List<T> items, @Nullable String cursor, @Nullable String cut) {
+public record Page<T>(
+        List<T> items, @Nullable String cursor, @Nullable String cut) {
 
-/** A page without a cut. */
-public Page(List<T> items, @Nullable String cursor) { this(items, cursor, null); }
+    /** A page without a cut. */
+    public Page(List<T> items, @Nullable String cursor) {
+        this(items, cursor, null);
+    }
 
     /** Copies the list. */
     public Page {

@@ -2,6 +2,7 @@ package io.blockdb.client;
 
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.ProvedTransaction;
+
 /**
  * A bundle that passed all checks: it is for the requested transaction, each key is in its own shard, and each checkpoint
  * is signed with the verifier keys and continues the remembered one.

@@ -23,7 +23,8 @@ public record Scan(
         byte @Nullable [] to,
         @Nullable Long at,
         boolean reverse,
-        int pageSize, @Nullable String cut) {
+        int pageSize,
+        @Nullable String cut) {
     private static final int PAGE_SIZE_MAX = 1000;
 
     /**
@@ -41,11 +42,18 @@ public record Scan(
     }
 
     /** A scan without a cut. */
-public Scan(String table, byte @Nullable [] prefix, byte @Nullable [] from, byte @Nullable [] to, @Nullable Long at, boolean reverse, int pageSize) {
-this(table, prefix, from, to, at, reverse, pageSize, null);
-}
+    public Scan(
+            String table,
+            byte @Nullable [] prefix,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            @Nullable Long at,
+            boolean reverse,
+            int pageSize) {
+        this(table, prefix, from, to, at, reverse, pageSize, null);
+    }
 
-/** All keys of a table. */
+    /** All keys of a table. */
     public static Scan of(String table) {
         return new Scan(table, null, null, null, null, false, PAGE_SIZE_MAX);
     }
@@ -76,9 +84,11 @@ this(table, prefix, from, to, at, reverse, pageSize, null);
     }
 
     /** Reads the state of all shards at the {@link Page#cut} of an earlier answer. */
-public Scan at(String earlier) { return new Scan(table, prefix, from, to, null, reverse, pageSize, earlier); }
+    public Scan at(String earlier) {
+        return new Scan(table, prefix, from, to, null, reverse, pageSize, earlier);
+    }
 
-/** Returns the last key first. */
+    /** Returns the last key first. */
     public Scan reversed() {
         return new Scan(table, prefix, from, to, at, true, pageSize, cut);
     }

@@ -1,7 +1,5 @@
 package io.blockdb.client;
 
-import java.util.Optional;
-import java.util.Set;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -10,6 +8,8 @@ import java.net.http.HttpResponse.BodyHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -152,17 +152,21 @@ final class Transport {
         Disconnection.of(http);
     }
 
-/** Sends a call. An answer "not found" becomes an empty result. */
-<T> Pending<Optional<T>> found(Call call, Function<Answer, T> parser) { return found(call, parser, Set.of("NotFound")); }
+    /** Sends a call. An answer "not found" becomes an empty result. */
+    <T> Pending<Optional<T>> found(Call call, Function<Answer, T> parser) {
+        return found(call, parser, Set.of("NotFound"));
+    }
 
-/** Sends a call. A refusal with one of these errors becomes an empty result. */
-<T> Pending<Optional<T>> found(Call call, Function<Answer, T> parser, Set<String> absent) {
-Pending<Optional<T>> pending = new Pending<>();
-CompletableFuture<Optional<T>> sent = pending.now(call, send(call, answer -> Optional.of(parser.apply(answer))));
-return pending.endingAs(sent.exceptionallyCompose(failure -> {
-Throwable cause = Pending.unwrapped(failure);
-return cause instanceof RefusedException refused && absent.contains(refused.error())
-? CompletableFuture.completedFuture(Optional.empty()) : CompletableFuture.failedFuture(cause);
-}));
-}
+    /** Sends a call. A refusal with one of these errors becomes an empty result. */
+    <T> Pending<Optional<T>> found(Call call, Function<Answer, T> parser, Set<String> absent) {
+        Pending<Optional<T>> pending = new Pending<>();
+        CompletableFuture<Optional<T>> sent =
+                pending.now(call, send(call, answer -> Optional.of(parser.apply(answer))));
+        return pending.endingAs(sent.exceptionallyCompose(failure -> {
+            Throwable cause = Pending.unwrapped(failure);
+            return cause instanceof RefusedException refused && absent.contains(refused.error())
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : CompletableFuture.failedFuture(cause);
+        }));
+    }
 }

@@ -1,24 +1,25 @@
 package io.blockdb.client;
 
-import java.util.Arrays;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import io.blockdb.proof.Keyring;
-import io.blockdb.base.LedgerId;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import java.util.function.Predicate;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
-import io.blockdb.base.TableName;
+import org.jspecify.annotations.Nullable;
+
 /**
  * What a client trusts about all ledgers of a database. Before its first proof it asks whether there are shards. The
  * proved layout then decides which ledger must prove a key, and a {@link TrustedLedger} checks that proof.
@@ -26,152 +27,213 @@ import io.blockdb.base.TableName;
  * <p>Threading: any thread.
  */
 final class TrustedDatabase {
-private final Keyring given;
-private final CheckpointStore store;
-private final ServedProofs server;
+    private final Keyring given;
+    private final CheckpointStore store;
+    private final ServedProofs server;
 
-/** The ledgers whose answers without a proof are accepted. */
-private volatile List<LedgerId> related;
+    /** The ledgers whose answers without a proof are accepted. */
+    private volatile List<LedgerId> related;
 
-private volatile @Nullable Ledgers learned;
+    private volatile @Nullable Ledgers learned;
 
-/** @param layout null if there is one ledger */
-private record Ledgers(Keyring keys, @Nullable ShardLayout layout) {
-List<LedgerId> all() { return layout == null ? keys.ledgers() : layout.ledgers(); }
+    /** @param layout null if there is one ledger */
+    private record Ledgers(Keyring keys, @Nullable ShardLayout layout) {
+        List<LedgerId> all() {
+            return layout == null ? keys.ledgers() : layout.ledgers();
+        }
 
-LedgerId first() { return all().get(0); }
+        LedgerId first() {
+            return all().get(0);
+        }
 
-LedgerId of(TableName table, byte[] key) { return layout == null || table.isSystem() ? first() : layout.ledger(layout.shardOf(table, key)); }
-}
+        LedgerId of(TableName table, byte[] key) {
+            return layout == null || table.isSystem() ? first() : layout.ledger(layout.shardOf(table, key));
+        }
+    }
 
-TrustedDatabase(Keyring given, CheckpointStore store, ServedProofs server) {
-this.given = given; this.store = store; this.server = server; this.related = given.ledgers();
-}
+    TrustedDatabase(Keyring given, CheckpointStore store, ServedProofs server) {
+        this.given = given;
+        this.store = store;
+        this.server = server;
+        this.related = given.ledgers();
+    }
 
-// ---- Which ledgers there are
+    // ---- Which ledgers there are
 
-/** Fails if an answer comes from another database. This finds mistakes, not lies, and blocks no thread. */
-CompletableFuture<?> checkRelated(LedgerId answered) {
-if (related.contains(answered)) { return CompletableFuture.completedFuture(answered); }
-return server.layoutReceipt().thenAccept(receipt -> {
-List<LedgerId> named = receipt.map(each -> ServedProofs.layout(each).ledgers()).orElse(List.of());
-if (!named.contains(answered) || !named.containsAll(given.ledgers())) { throw anotherDatabase("the server's ledger is " + answered); }
-related = named;
-});
-}
+    /** Fails if an answer comes from another database. This finds mistakes, not lies, and blocks no thread. */
+    CompletableFuture<?> checkRelated(LedgerId answered) {
+        if (related.contains(answered)) {
+            return CompletableFuture.completedFuture(answered);
+        }
+        return server.layoutReceipt().thenAccept(receipt -> {
+            List<LedgerId> named =
+                    receipt.map(each -> ServedProofs.layout(each).ledgers()).orElse(List.of());
+            if (!named.contains(answered) || !named.containsAll(given.ledgers())) {
+                throw anotherDatabase("the server's ledger is " + answered);
+            }
+            related = named;
+        });
+    }
 
-private UnprovedException anotherDatabase(String found) {
-return new UnprovedException(found + ", the verifier keys are for " + given.ledgers() + ": it is another database", "", null);
-}
+    private UnprovedException anotherDatabase(String found) {
+        return new UnprovedException(
+                found + ", the verifier keys are for " + given.ledgers() + ": it is another database", "", null);
+    }
 
-private Ledgers ledgers() {
-Ledgers known = learned;
-if (known == null) { known = cosignedIfNeeded(this::learn); learned = known; }
-return known;
-}
+    private Ledgers ledgers() {
+        Ledgers known = learned;
+        if (known == null) {
+            known = cosignedIfNeeded(this::learn);
+            learned = known;
+        }
+        return known;
+    }
 
-/** The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards. */
-private Ledgers learn(ServedProofs from) {
-Receipt receipt = from.layoutReceipt().await().orElse(null);
-if (receipt == null) {
-if (given.ledgers().size() > 1) { throw anotherDatabase("the server has no shards"); }
-return new Ledgers(given, null);
-}
-ShardLayout layout = ServedProofs.layout(receipt);
-if (!layout.ledgers().containsAll(given.ledgers())) { throw anotherDatabase("the server's ledgers are " + layout.ledgers()); }
-new TrustedLedger(verifier(given, layout.ledger(0)), store, from.source(null)).check(receipt, null);
-return new Ledgers(given.following(layout), layout);
-}
+    /** The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards. */
+    private Ledgers learn(ServedProofs from) {
+        Receipt receipt = from.layoutReceipt().await().orElse(null);
+        if (receipt == null) {
+            if (given.ledgers().size() > 1) {
+                throw anotherDatabase("the server has no shards");
+            }
+            return new Ledgers(given, null);
+        }
+        ShardLayout layout = ServedProofs.layout(receipt);
+        if (!layout.ledgers().containsAll(given.ledgers())) {
+            throw anotherDatabase("the server's ledgers are " + layout.ledgers());
+        }
+        new TrustedLedger(verifier(given, layout.ledger(0)), store, from.source(null)).check(receipt, null);
+        return new Ledgers(given.following(layout), layout);
+    }
 
-private static CheckpointVerifier verifier(Keyring keys, LedgerId ledger) {
-try { return keys.of(ledger);
-} catch (ProofException e) { throw new UnprovedException("a proof cannot be checked: " + e.reason(), "", e); }
-}
+    private static CheckpointVerifier verifier(Keyring keys, LedgerId ledger) {
+        try {
+            return keys.of(ledger);
+        } catch (ProofException e) {
+            throw new UnprovedException("a proof cannot be checked: " + e.reason(), "", e);
+        }
+    }
 
-private TrustedLedger ledger(LedgerId id, ServedProofs from) {
-boolean first = id.equals(ledgers().first());
-return new TrustedLedger(verifier(ledgers().keys(), id), first ? store : store.ofLedger(id), from.source(first ? null : id));
-}
+    private TrustedLedger ledger(LedgerId id, ServedProofs from) {
+        boolean first = id.equals(ledgers().first());
+        return new TrustedLedger(
+                verifier(ledgers().keys(), id), first ? store : store.ofLedger(id), from.source(first ? null : id));
+    }
 
-/** The member that answers may sign with a key that this client lacks. Then all members of the shard are asked. */
-private <T> T cosignedIfNeeded(Function<ServedProofs, T> proof) {
-try { return proof.apply(server);
-} catch (UnprovedException e) {
-Ledgers known = learned;
-boolean unsigned = e.getCause() instanceof ProofException cause && cause.step() == ProofException.Step.CHECKPOINT;
-if (!unsigned || (known != null && known.layout() == null)) { throw e; }
-return proof.apply(server.cosigned());
-}
-}
+    /** The member that answers may sign with a key that this client lacks. Then all members of the shard are asked. */
+    private <T> T cosignedIfNeeded(Function<ServedProofs, T> proof) {
+        try {
+            return proof.apply(server);
+        } catch (UnprovedException e) {
+            Ledgers known = learned;
+            boolean unsigned =
+                    e.getCause() instanceof ProofException cause && cause.step() == ProofException.Step.CHECKPOINT;
+            if (!unsigned || (known != null && known.layout() == null)) {
+                throw e;
+            }
+            return proof.apply(server.cosigned());
+        }
+    }
 
-// ---- Checkpoints
+    // ---- Checkpoints
 
-/** The ledgers, in the order of the shards. */
-List<LedgerId> all() { return ledgers().all(); }
+    /** The ledgers, in the order of the shards. */
+    List<LedgerId> all() {
+        return ledgers().all();
+    }
 
-Checkpoint newest(LedgerId id) { return cosignedIfNeeded(from -> ledger(id, from).newest()); }
+    Checkpoint newest(LedgerId id) {
+        return cosignedIfNeeded(from -> ledger(id, from).newest());
+    }
 
-/** The remembered checkpoint of the only ledger, or of shard 0. Asks no server. */
-@Nullable Checkpoint remembered() { return TrustedLedger.load(store); }
+    /** The remembered checkpoint of the only ledger, or of shard 0. Asks no server. */
+    @Nullable
+    Checkpoint remembered() {
+        return TrustedLedger.load(store);
+    }
 
-@Nullable Checkpoint remembered(LedgerId id) { return ledger(id, server).remembered(); }
+    @Nullable
+    Checkpoint remembered(LedgerId id) {
+        return ledger(id, server).remembered();
+    }
 
-// ---- Receipts
+    // ---- Receipts
 
-/** @param sequence null for the newest entry */
-Optional<ProvedReceipt> receipt(Key key, @Nullable Long sequence) {
-return receipt(ledgers().of(TableName.of(key.table()), key.bytes()), () -> ServedProofs.ofKey(key).with("sequence", sequence),
-receipt -> receipt.table().equals(key.table()) && Arrays.equals(receipt.key(), key.bytes()) && (sequence == null || receipt.sequence() == sequence));
-}
+    /** @param sequence null for the newest entry */
+    Optional<ProvedReceipt> receipt(Key key, @Nullable Long sequence) {
+        return receipt(
+                ledgers().of(TableName.of(key.table()), key.bytes()),
+                () -> ServedProofs.ofKey(key).with("sequence", sequence),
+                receipt -> receipt.table().equals(key.table())
+                        && Arrays.equals(receipt.key(), key.bytes())
+                        && (sequence == null || receipt.sequence() == sequence));
+    }
 
-Optional<ProvedReceipt> receipt(LedgerId id, long sequence) {
-LedgerId named = id.equals(ledgers().first()) ? null : id;
-return receipt(id, () -> Paths.of("/api/v1/ledger/receipt").with("sequence", sequence).with("ledger", named), receipt -> receipt.sequence() == sequence);
-}
+    Optional<ProvedReceipt> receipt(LedgerId id, long sequence) {
+        LedgerId named = id.equals(ledgers().first()) ? null : id;
+        return receipt(
+                id,
+                () -> Paths.of("/api/v1/ledger/receipt")
+                        .with("sequence", sequence)
+                        .with("ledger", named),
+                receipt -> receipt.sequence() == sequence);
+    }
 
-private Optional<ProvedReceipt> receipt(LedgerId id, Supplier<Paths> path, Predicate<Receipt> wanted) {
-Function<ServedProofs, Optional<ProvedReceipt>> proof = from -> {
-TrustedLedger ledger = ledger(id, from);
-Checkpoint before = ledger.remembered();
-return from.receipt(path.get()).map(receipt -> {
-if (!wanted.test(receipt)) { throw new UnprovedException("the receipt is for a different entry than the one requested", receipt.toJson(), null); }
-ProvedReceipt proved = ledger.check(receipt, before);
-checkShard(id, proved.entry().table(), receipt.key(), receipt::toJson);
-return proved;
-});
-};
-try { return cosignedIfNeeded(proof);
-} catch (StaleCheckpointException stale) {
-// Requesting a checkpoint this new makes a lagging replica catch up, or answer that it cannot.
-newest(id);
-return cosignedIfNeeded(proof);
-}
-}
+    private Optional<ProvedReceipt> receipt(LedgerId id, Supplier<Paths> path, Predicate<Receipt> wanted) {
+        Function<ServedProofs, Optional<ProvedReceipt>> proof = from -> {
+            TrustedLedger ledger = ledger(id, from);
+            Checkpoint before = ledger.remembered();
+            return from.receipt(path.get()).map(receipt -> {
+                if (!wanted.test(receipt)) {
+                    throw new UnprovedException(
+                            "the receipt is for a different entry than the one requested", receipt.toJson(), null);
+                }
+                ProvedReceipt proved = ledger.check(receipt, before);
+                checkShard(id, proved.entry().table(), receipt.key(), receipt::toJson);
+                return proved;
+            });
+        };
+        try {
+            return cosignedIfNeeded(proof);
+        } catch (StaleCheckpointException stale) {
+            // Requesting a checkpoint this new makes a lagging replica catch up, or answer that it cannot.
+            newest(id);
+            return cosignedIfNeeded(proof);
+        }
+    }
 
-private void checkShard(LedgerId found, TableName table, byte[] key, Supplier<String> evidence) {
-LedgerId expected = ledgers().of(table, key);
-if (!table.isSystem() && !expected.equals(found)) {
-throw new UnprovedException("a key of table '" + table + "' belongs to ledger " + expected + ", but its proof is from ledger " + found, evidence.get(), null);
-}
-}
+    private void checkShard(LedgerId found, TableName table, byte[] key, Supplier<String> evidence) {
+        LedgerId expected = ledgers().of(table, key);
+        if (!table.isSystem() && !expected.equals(found)) {
+            throw new UnprovedException(
+                    "a key of table '" + table + "' belongs to ledger " + expected + ", but its proof is from ledger "
+                            + found,
+                    evidence.get(),
+                    null);
+        }
+    }
 
-ProvedBundle bundle(String transaction) {
-Keyring keys = ledgers().keys();
-ProvedBundle proved = cosignedIfNeeded(from -> verified(from.bundle(transaction), keys));
-Bundle bundle = proved.bundle();
-if (!proved.transaction().id().equals(transaction)) {
-throw new UnprovedException("the bundle is for a different transaction than the one requested", bundle.toJson(), null);
-}
-for (ProvedTransaction.Part part : proved.transaction().parts()) {
-part.entries().forEach(entry -> checkShard(part.ledger(), entry.table(), entry.key(), bundle::toJson));
-// A commit is final, so an older checkpoint of the same history will do.
-ledger(part.ledger(), server).trust(part.outcome().checkpoint(), null);
-}
-return proved;
-}
+    ProvedBundle bundle(String transaction) {
+        Keyring keys = ledgers().keys();
+        ProvedBundle proved = cosignedIfNeeded(from -> verified(from.bundle(transaction), keys));
+        Bundle bundle = proved.bundle();
+        if (!proved.transaction().id().equals(transaction)) {
+            throw new UnprovedException(
+                    "the bundle is for a different transaction than the one requested", bundle.toJson(), null);
+        }
+        for (ProvedTransaction.Part part : proved.transaction().parts()) {
+            part.entries().forEach(entry -> checkShard(part.ledger(), entry.table(), entry.key(), bundle::toJson));
+            // A commit is final, so an older checkpoint of the same history will do.
+            ledger(part.ledger(), server).trust(part.outcome().checkpoint(), null);
+        }
+        return proved;
+    }
 
-private static ProvedBundle verified(Bundle bundle, Keyring keys) {
-try { return new ProvedBundle(bundle, BundleVerifier.verify(bundle, keys));
-} catch (ProofException e) { throw new UnprovedException("the bundle is invalid: " + e.getMessage(), bundle.toJson(), e); }
-}
+    private static ProvedBundle verified(Bundle bundle, Keyring keys) {
+        try {
+            return new ProvedBundle(bundle, BundleVerifier.verify(bundle, keys));
+        } catch (ProofException e) {
+            throw new UnprovedException("the bundle is invalid: " + e.getMessage(), bundle.toJson(), e);
+        }
+    }
 }

@@ -61,9 +61,11 @@ public final class TrustedLedger {
     }
 
     /** The newest trusted checkpoint; null if there was none yet. */
-    public @Nullable Checkpoint remembered() { return load(store); }
+    public @Nullable Checkpoint remembered() {
+        return load(store);
+    }
 
-static @Nullable Checkpoint load(CheckpointStore store) {
+    static @Nullable Checkpoint load(CheckpointStore store) {
         try {
             return store.load();
         } catch (IOException e) {

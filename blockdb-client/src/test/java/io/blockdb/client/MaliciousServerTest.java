@@ -107,6 +107,8 @@ class MaliciousServerTest {
 
     @Test
     void forgedReceipts() throws Exception {
+        client.checkpoint(); // Asks for the layout, so that only receipts of the key follow.
+
         write(5, 6, "v");
         Checkpoint before = remembered();
         List<Front.Mischief> forgeries = List.of(
@@ -143,6 +145,8 @@ class MaliciousServerTest {
 
     @Test
     void mangledProofs() throws Exception {
+        client.checkpoint(); // Asks for the layout, so that only receipts of the key follow.
+
         for (String mangled : List.of("", "{}", "[]", "null", "{\"version\":1}", "{\"version\":2}")) {
             front.doing((request, self) -> self.passOn(request).withText(mangled));
             assertThrows(MalformedAnswerException.class, () -> client.receipt(Key.of("k4")), mangled);
@@ -268,9 +272,11 @@ class MaliciousServerTest {
                 BlockDbClient plain = BlockDbClient.builder("http://127.0.0.1:" + other.port())
                         .build()) {
             String foreign = plain.verifierKeys().get(0);
-            assertThrows(
-                    IllegalArgumentException.class,
-                    () -> BlockDbClient.builder(front.url()).verifierKeys(keys[0], foreign));
+            try (BlockDbClient both = BlockDbClient.builder(front.url())
+                    .verifierKeys(keys[0], foreign)
+                    .build()) {
+                assertThrows(UnprovedException.class, both::checkpoint);
+            }
             try (BlockDbClient wrong =
                     BlockDbClient.builder(front.url()).verifierKeys(foreign).build()) {
                 UnprovedException unproved = assertThrows(UnprovedException.class, wrong::checkpoint);

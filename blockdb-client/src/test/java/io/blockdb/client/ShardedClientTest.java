@@ -1,185 +1,254 @@
 package io.blockdb.client;
 
-import java.net.BindException;
-import java.util.concurrent.ThreadLocalRandom;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import io.blockdb.db.BlockDb;
-import io.blockdb.proof.Checkpoint;
-import org.junit.jupiter.api.function.Executable;
-import java.nio.file.Files;
-import java.util.HashMap;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.Map;
-import io.blockdb.db.Options;
-import java.nio.file.Path;
-import io.blockdb.server.Server;
-import io.blockdb.server.config.ServerConfig;
-import java.net.ServerSocket;
-import io.blockdb.proof.ShardLayout;
-import io.blockdb.proof.SigningKey;
-import io.blockdb.base.TableName;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Timeout;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import io.blockdb.proof.VerifierKey;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.SigningKey;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
 /** The client with two shards on two members. It knows only the founder's key of shard 0, and asks the other member. */
 @Tag("once")
 @Timeout(300)
 class ShardedClientTest {
-@TempDir private static Path temp;
+    @TempDir
+    private static Path temp;
 
-private static Server founder;
-private static Server joined;
-private static ShardLayout layout;
+    private static Server founder;
+    private static Server joined;
+    private static ShardLayout layout;
 
-private Front front;
-private BlockDbClient client;
+    private Front front;
+    private BlockDbClient client;
 
-/** A port for clients whose port for members is free too. */
-private static int freePort() throws IOException {
-for (; ; ) {
-int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
-try (ServerSocket clients = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-new ServerSocket(port + 1000, 1, InetAddress.getLoopbackAddress()).close();
-return clients.getLocalPort();
-} catch (BindException taken) { Thread.onSpinWait(); }
-} }
+    /** A port for clients whose port for members is free too. */
+    private static int freePort() throws IOException {
+        for (; ; ) {
+            int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
+            try (ServerSocket clients = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+                new ServerSocket(port + 1000, 1, InetAddress.getLoopbackAddress()).close();
+                return clients.getLocalPort();
+            } catch (BindException taken) {
+                Thread.onSpinWait();
+            }
+        }
+    }
 
-private static Server member(String id, Map<String, String> more) throws IOException {
-Map<String, String> settings = new HashMap<>(more);
-settings.putAll(Map.of("database.data_dir", temp.resolve(id).toString(), "server.port", Integer.toString(freePort()), 
-"cluster.node_id", id, "cluster.shards", "2", "cluster.election_timeout", "2000"));
-return Server.start(ServerConfig.of(settings));
-}
+    private static Server member(String id, Map<String, String> more) throws IOException {
+        Map<String, String> settings = new HashMap<>(more);
+        settings.putAll(Map.of(
+                "database.data_dir",
+                temp.resolve(id).toString(),
+                "server.port",
+                Integer.toString(freePort()),
+                "cluster.node_id",
+                id,
+                "cluster.shards",
+                "2",
+                "cluster.election_timeout",
+                "2000"));
+        return Server.start(ServerConfig.of(settings));
+    }
 
-private static Front.Reply get(Front front, String path) throws Exception { return front.passOn(new Front.Request("GET", path, Map.of(), new byte[0])); }
+    private static Front.Reply get(Front front, String path) throws Exception {
+        return front.passOn(new Front.Request("GET", path, Map.of(), new byte[0]));
+    }
 
-@BeforeAll
-@Timeout(300)
-static void start() throws Exception {
-founder = member("a", Map.of());
-joined = member("b", Map.of("cluster.join", "127.0.0.1:" + founder.port()));
-try (Front front = Front.of(joined.port())) {
-// Waits until both members sign for both shards.
-while (get(front, "/api/v1/ledger/checkpoints?cosigned=true").text().split("—", -1).length <= 4) { TimeUnit.MILLISECONDS.sleep(200); }
-layout = ShardLayout.parse(get(front, "/api/v1/get/layout?table=_shards&raw=true").body());
-} }
+    @BeforeAll
+    @Timeout(300)
+    static void start() throws Exception {
+        founder = member("a", Map.of());
+        joined = member("b", Map.of("cluster.join", "127.0.0.1:" + founder.port()));
+        try (Front front = Front.of(joined.port());
+                BlockDbClient writer = BlockDbClient.builder(front.url()).build()) {
+            // A new member signs from the next block on. A new table adds a block to every shard.
+            String cosigned = "/api/v1/ledger/checkpoints?cosigned=true";
+            for (int i = 0; get(front, cosigned).text().split("—", -1).length <= 4; i++) {
+                TimeUnit.MILLISECONDS.sleep(200);
+                writer.createTable(new Table("start" + i, Table.Policy.VERSIONED, false));
+            }
+            layout = ShardLayout.parse(
+                    get(front, "/api/v1/get/layout?table=_shards&raw=true").body());
+        }
+    }
 
-@AfterAll
-static void stop() throws Exception { joined.close(); founder.close(); }
+    @AfterAll
+    static void stop() throws Exception {
+        joined.close();
+        founder.close();
+    }
 
-@BeforeEach
-void connect() throws Exception { front = Front.of(joined.port()); client = pinning().build(); }
+    @BeforeEach
+    void connect() throws Exception {
+        front = Front.of(joined.port());
+        client = pinning().build();
+    }
 
-@AfterEach
-void close() { client.close(); front.close(); }
+    @AfterEach
+    void close() {
+        client.close();
+        front.close();
+    }
 
-private BlockDbClientBuilder pinning() { return BlockDbClient.builder(front.url()).verifierKeys(layout.firstKeys().get(0).toString()); }
+    private BlockDbClientBuilder pinning() {
+        return BlockDbClient.builder(front.url())
+                .verifierKeys(layout.firstKeys().get(0).toString());
+    }
 
-private static Key key(String table, int shard) {
-return IntStream.iterate(0, i -> i + 1).mapToObj(i -> Key.of(table, "k" + i)).filter(key -> layout.shardOf(TableName.of(table), key.bytes()) == shard).findFirst().orElseThrow();
-}
+    private static Key key(String table, int shard) {
+        return IntStream.iterate(0, i -> i + 1)
+                .mapToObj(i -> Key.of(table, "k" + i))
+                .filter(key -> layout.shardOf(TableName.of(table), key.bytes()) == shard)
+                .findFirst()
+                .orElseThrow();
+    }
 
-private Commit writeBoth(String table) { return client.write(new Batch().put(key(table, 1), "{\"n\":1}").put(key(table, 0), "{\"n\":0}")); }
+    private Commit writeBoth(String table) {
+        return client.write(new Batch().put(key(table, 1), "{\"n\":1}").put(key(table, 0), "{\"n\":0}"));
+    }
 
-@Test
-void provesKeysAndBatchesOfAllShards() throws Exception {
-Commit commit = writeBoth("all");
-assertEquals(layout.ledger(1), commit.ledgerId());
-assertEquals(2, client.bundle(commit.transaction()).transaction().parts().size());
-for (int shard = 0; shard < 2; shard++) {
-Key key = key("all", shard);
-Revision read = client.get(key).orElseThrow();
-assertArrayEquals(read.value(), client.getVerified(key).orElseThrow().value());
-assertTrue(client.receipt(key, read.sequence()).isPresent());
-assertArrayEquals(key.bytes(), client.receipt(layout.ledger(shard), read.sequence()).entry().key());
-}
-assertThrows(IllegalStateException.class, () -> client.receipt(commit.sequence()));
-Checkpoint older = client.rememberedCheckpoint(layout.ledger(1));
-writeBoth("later");
-Checkpoint newer = client.receipt(key("later", 1)).orElseThrow().entry().checkpoint();
-client.consistency(layout.ledger(1), older.treeSize(), newer.treeSize()).verify(older, newer);
-}
+    @Test
+    void provesKeysAndBatchesOfAllShards() throws Exception {
+        Commit commit = writeBoth("all");
+        assertEquals(layout.ledger(1), commit.ledgerId());
+        assertEquals(
+                2, client.bundle(commit.transaction()).transaction().parts().size());
+        for (int shard = 0; shard < 2; shard++) {
+            Key key = key("all", shard);
+            Revision read = client.get(key).orElseThrow();
+            assertArrayEquals(
+                    read.value(), client.getVerified(key).orElseThrow().value());
+            assertTrue(client.receipt(key, read.sequence()).isPresent());
+            assertArrayEquals(
+                    key.bytes(),
+                    client.receipt(layout.ledger(shard), read.sequence())
+                            .entry()
+                            .key());
+        }
+        assertThrows(IllegalStateException.class, () -> client.receipt(commit.sequence()));
+        Checkpoint older = client.rememberedCheckpoint(layout.ledger(1));
+        writeBoth("later");
+        Checkpoint newer = client.receipt(key("later", 1)).orElseThrow().entry().checkpoint();
+        client.consistency(layout.ledger(1), older.treeSize(), newer.treeSize()).verify(older, newer);
+    }
 
-@Test
-void allKeysNeedNoCosigning() {
-writeBoth("keys");
-try (BlockDbClient all = pinning().verifierKeys(client.verifierKeys().toArray(String[]::new)).build()) {
-assertTrue(all.getVerified(key("keys", 1)).isPresent());
-}
-assertTrue(front.requests.stream().noneMatch(request -> request.path().contains("cosigned")));
-}
+    @Test
+    void allKeysNeedNoCosigning() {
+        writeBoth("keys");
+        try (BlockDbClient all = pinning()
+                .verifierKeys(client.verifierKeys().toArray(String[]::new))
+                .build()) {
+            assertTrue(all.getVerified(key("keys", 1)).isPresent());
+        }
+        assertTrue(front.requests.stream().noneMatch(request -> request.path().contains("cosigned")));
+    }
 
-@Test
-void remembersEachLedgerInItsOwnFile() throws Exception {
-CheckpointStore store = CheckpointStore.inFile(temp.resolve("seen"));
-String transaction = writeBoth("seen").transaction();
-try (BlockDbClient keeping = pinning().checkpointStore(store).build()) {
-List<Checkpoint> all = keeping.checkpoints();
-Path second = temp.resolve("seen." + layout.ledger(1));
-assertEquals(all.get(0).root(), store.load().root());
-assertEquals(all.get(1).note(), Files.readString(second));
-Files.writeString(second, Checkpoint.sign(all.get(1).origin(), 1, all.get(0).root(), List.of(SigningKey.of(new byte[32]))).note());
-assertThrows(LedgerConflictException.class, () -> keeping.getVerified(key("seen", 1)));
-assertThrows(LedgerConflictException.class, () -> keeping.bundle(transaction));
-} }
+    @Test
+    void remembersEachLedgerInItsOwnFile() throws Exception {
+        CheckpointStore store = CheckpointStore.inFile(temp.resolve("seen"));
+        String transaction = writeBoth("seen").transaction();
+        try (BlockDbClient keeping = pinning().checkpointStore(store).build()) {
+            List<Checkpoint> all = keeping.checkpoints();
+            Path second = temp.resolve("seen." + layout.ledger(1));
+            assertEquals(all.get(0).root(), store.load().root());
+            assertEquals(all.get(1).note(), Files.readString(second));
+            Files.writeString(
+                    second,
+                    Checkpoint.sign(all.get(1).origin(), 1, all.get(0).root(), List.of(SigningKey.of(new byte[32])))
+                            .note());
+            assertThrows(LedgerConflictException.class, () -> keeping.getVerified(key("seen", 1)));
+            assertThrows(LedgerConflictException.class, () -> keeping.bundle(transaction));
+        }
+    }
 
-@Test
-void refusesAChangedLayoutAndTheBundleOfAnotherTransaction() throws Exception {
-String transaction = writeBoth("forged").transaction();
-String changed = Paths.base64(new ShardLayout(layout.replicas() + 1, layout.firstKeys()).encode());
-front.doing((request, self) -> { Front.Reply reply = self.passOn(request); return reply.withText(reply.text().replace(Paths.base64(layout.encode()), changed)); });
-assertUnproved("not the value that was written", () -> client.receipt(key("forged", 1)));
-front.doing((request, self) -> get(self, request.path().replace("/tx/other/", "/tx/" + transaction + "/")));
-assertUnproved("different transaction", () -> client.bundle("other"));
-}
+    @Test
+    void refusesAChangedLayoutAndTheBundleOfAnotherTransaction() throws Exception {
+        String transaction = writeBoth("forged").transaction();
+        String changed = Paths.base64(new ShardLayout(layout.replicas() + 1, layout.firstKeys()).encode());
+        front.doing((request, self) -> {
+            Front.Reply reply = self.passOn(request);
+            return reply.withText(reply.text().replace(Paths.base64(layout.encode()), changed));
+        });
+        assertUnproved("not the value that was written", () -> client.receipt(key("forged", 1)));
+        front.doing((request, self) -> get(self, request.path().replace("/tx/other/", "/tx/" + transaction + "/")));
+        assertUnproved("different transaction", () -> client.bundle("other"));
+    }
 
-/** The signer of shard 0 writes a key of shard 1 into its own ledger. */
-@Test
-void refusesAReceiptFromTheWrongShard() throws Exception {
-Key key = key("wrong", 1);
-try (BlockDb db = BlockDb.open(temp.resolve("liar"), Options.defaults())) {
-VerifierKey own = db.keys().get(0).key();
-db.shard().declare(new ShardLayout(1, List.of(own, layout.firstKeys().get(1))));
-long sequence = db.put(TableName.of(key.table()), key.bytes(), new byte[0]).sequence();
-String entry = db.receipt(sequence).toJson();
-String shards = db.receipt(ShardLayout.TABLE, ShardLayout.KEY.getBytes(UTF_8)).toJson();
-front.doing((request, self) -> Front.Reply.json(200, request.path().contains("_shards") ? shards : entry));
-try (BlockDbClient told = pinning().verifierKeys(own.toString()).build()) {
-assertUnproved("it belongs to ledger '" + own.origin(), () -> told.receipt(key));
-assertUnproved("belongs to ledger " + layout.ledger(1), () -> told.receipt(own.origin().ledgerId(), sequence));
-}
-assertUnproved("another database", () -> client.receipt(key));
-} }
+    /** The signer of shard 0 writes a key of shard 1 into its own ledger. */
+    @Test
+    void refusesAReceiptFromTheWrongShard() throws Exception {
+        Key key = key("wrong", 1);
+        try (BlockDb db = BlockDb.open(temp.resolve("liar"), Options.defaults())) {
+            VerifierKey own = db.keys().get(0).key();
+            db.shard()
+                    .declare(new ShardLayout(1, List.of(own, layout.firstKeys().get(1))));
+            long sequence =
+                    db.put(TableName.of(key.table()), key.bytes(), new byte[0]).sequence();
+            String entry = db.receipt(sequence).toJson();
+            String shards = db.receipt(ShardLayout.TABLE, ShardLayout.KEY.getBytes(UTF_8))
+                    .toJson();
+            front.doing((request, self) -> Front.Reply.json(200, request.path().contains("_shards") ? shards : entry));
+            try (BlockDbClient told = pinning().verifierKeys(own.toString()).build()) {
+                assertUnproved("it belongs to ledger '" + own.origin(), () -> told.receipt(key));
+                assertUnproved(
+                        "belongs to ledger " + layout.ledger(1),
+                        () -> told.receipt(own.origin().ledgerId(), sequence));
+            }
+            assertUnproved("another database", () -> client.receipt(key));
+        }
+    }
 
-private static void assertUnproved(String reason, Executable call) {
-String message = assertThrows(UnprovedException.class, call).getMessage();
-assertTrue(message.contains(reason), message);
-}
+    private static void assertUnproved(String reason, Executable call) {
+        String message = assertThrows(UnprovedException.class, call).getMessage();
+        assertTrue(message.contains(reason), message);
+    }
 
-@Test
-void scansAndFindsAtACut() {
-writeBoth("cut");
-Scan scan = Scan.of("cut");
-String cut = client.scanPage(scan, null).cut();
-client.put(Key.of("cut", "later"), "{\"n\":2}");
-assertEquals(3, client.count(scan));
-assertEquals(2, client.count(scan.at(cut).pageSize(1)));
-assertIterableEquals(List.of(key("cut", 1), key("cut", 0)), client.keys(Find.in("cut").where("n >= 0").order("n:desc").pageSize(1).at(cut)));
-assertTrue(client.getAt(Key.of("cut", "later"), cut).isEmpty());
-}
+    @Test
+    void scansAndFindsAtACut() {
+        writeBoth("cut");
+        Scan scan = Scan.of("cut");
+        String cut = client.scanPage(scan, null).cut();
+        client.put(Key.of("cut", "later"), "{\"n\":2}");
+        assertEquals(3, client.count(scan));
+        assertEquals(2, client.count(scan.at(cut).pageSize(1)));
+        assertIterableEquals(
+                List.of(key("cut", 1), key("cut", 0)),
+                client.keys(Find.in("cut")
+                        .where("n >= 0")
+                        .order("n:desc")
+                        .pageSize(1)
+                        .at(cut)));
+        assertTrue(client.getAt(Key.of("cut", "later"), cut).isEmpty());
+    }
 }

@@ -1,6 +1,5 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.proof.Keyring;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.UsageException;
@@ -12,6 +11,7 @@ import io.blockdb.cli.output.Text;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.VerifierKey;
@@ -79,7 +79,7 @@ public final class CheckConsistencyCommand extends BaseCommand {
                         "the checkpoints belong to two ledgers, '" + old.origin() + "' and '" + newer.origin() + "'");
             }
             CheckpointVerifier trusted = keyring.of(old.origin().ledgerId());
-if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
+            if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
                 throw new ProofException(ProofException.Step.CONSISTENCY, evidence(trusted, old, newer));
             }
             trusted.verify(old);

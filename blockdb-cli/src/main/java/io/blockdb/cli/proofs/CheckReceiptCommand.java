@@ -1,24 +1,24 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.proof.Bundle;
-import io.blockdb.proof.BundleVerifier;
-import io.blockdb.proof.Keyring;
-import io.blockdb.proof.ProvedTransaction;
-import io.blockdb.cli.UsageException;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
+import io.blockdb.cli.UsageException;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.cli.output.Text;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import java.io.IOException;
@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Needs no database and no network. Prints what the receipt proves. Exit code 1: the receipt is not",
             "valid; standard error names the step that failed. FILE may also be the bundle of 'tx receipt'. A",
-"--key may have keys of several ledgers; --threshold holds for each ledger.",
+            "--key may have keys of several ledgers; --threshold holds for each ledger.",
             "",
             "A receipt does not prove that there is no newer revision, that another key is absent, that a list is",
             "complete, that a write-once key was written only once, that the writer's clock was right, or that",
@@ -101,9 +101,11 @@ public final class CheckReceiptCommand extends BaseCommand {
         byte[] json = ProofFile.read(session(), file);
         byte[] value = valueFile == null ? null : ProofFile.read(session(), valueFile);
         try {
-            if (Bundle.isBundle(json)) { return checkBundle(json, keyring, format); }
-Receipt receipt = parse(json);
-CheckpointVerifier trusted = keyring.of(receipt);
+            if (Bundle.isBundle(json)) {
+                return checkBundle(json, keyring, format);
+            }
+            Receipt receipt = parse(json);
+            CheckpointVerifier trusted = keyring.of(receipt);
             Checkpoint remembered = checkpointFile == null ? null : remembered(receipt, trusted);
             ProvedEntry proved = ReceiptVerifier.verify(withValue(receipt, value), trusted);
             print(proved, format, remembered == null ? null : compare(remembered, proved.checkpoint(), trusted));
@@ -114,21 +116,26 @@ CheckpointVerifier trusted = keyring.of(receipt);
     }
 
     private int checkBundle(byte[] json, Keyring keyring, OutputFormat format) throws IOException, ProofException {
-if (valueFile != null || checkpointFile != null) {
-throw new UsageException("--value and --checkpoint are for the receipt of one entry, and " + file + " is the bundle of a transaction");
-}
-ProvedTransaction proved;
-try { proved = BundleVerifier.verify(Bundle.parse(json), keyring);
-} catch (MalformedException e) { throw new ProofException(ProofException.Step.FORM, e.getMessage()); }
-if (format == OutputFormat.JSON) { out().line(BundleReport.json(proved));
-} else {
-out().line(session().style().good("✓") + " The receipt is valid: all of this transaction has happened");
-BundleReport.text(proved, out());
-}
-return ExitCode.DONE;
-}
+        if (valueFile != null || checkpointFile != null) {
+            throw new UsageException("--value and --checkpoint are for the receipt of one entry, and " + file
+                    + " is the bundle of a transaction");
+        }
+        ProvedTransaction proved;
+        try {
+            proved = BundleVerifier.verify(Bundle.parse(json), keyring);
+        } catch (MalformedException e) {
+            throw new ProofException(ProofException.Step.FORM, e.getMessage());
+        }
+        if (format == OutputFormat.JSON) {
+            out().line(BundleReport.json(proved));
+        } else {
+            out().line(session().style().good("✓") + " The receipt is valid: all of this transaction has happened");
+            BundleReport.text(proved, out());
+        }
+        return ExitCode.DONE;
+    }
 
-private static Receipt parse(byte[] json) throws ProofException {
+    private static Receipt parse(byte[] json) throws ProofException {
         try {
             return Receipt.parse(json);
         } catch (MalformedException e) {

@@ -1,11 +1,11 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.LedgerOption;
-import picocli.CommandLine.Mixin;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
+import io.blockdb.cli.LedgerOption;
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code checkpoint}: signs the ledger as it is. */
 @Command(
@@ -24,11 +24,13 @@ import picocli.CommandLine.Command;
         })
 public final class CheckpointCommand extends BaseCommand {
     @Mixin
-private LedgerOption ledger;
+    private LedgerOption ledger;
 
-@Override
+    @Override
     public Integer call() throws IOException {
-        out().text(new SigningSource(ledger.one(database()), messages()).checkpoint().note());
+        out().text(new SigningSource(ledger.one(database()), messages())
+                .checkpoint()
+                .note());
         return ExitCode.DONE;
     }
 }

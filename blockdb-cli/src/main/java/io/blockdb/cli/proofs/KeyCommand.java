@@ -1,19 +1,19 @@
 package io.blockdb.cli.proofs;
 
-import java.util.ArrayList;
-import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.LedgerOption;
-import picocli.CommandLine.Mixin;
 import io.blockdb.cli.BaseCommand;
+import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.ExitCode;
+import io.blockdb.cli.LedgerOption;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.LedgerKey;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 
 /** {@code key}: prints the verifier keys. */
 @Command(
@@ -42,9 +42,9 @@ public final class KeyCommand extends BaseCommand {
             Column.text("vkey", "VERIFIER KEY"));
 
     @Mixin
-private LedgerOption ledger;
+    private LedgerOption ledger;
 
-@Override
+    @Override
     protected List<OutputFormat> formats() {
         return RECORDS;
     }
@@ -59,7 +59,9 @@ private LedgerOption ledger;
     public Integer call() throws IOException {
         OutputFormat format = format();
         List<LedgerKey> keys = new ArrayList<>();
-for (DatabaseSource source : ledger.all(database())) { keys.addAll(source.reading(Database::keys)); }
+        for (DatabaseSource source : ledger.all(database())) {
+            keys.addAll(source.reading(Database::keys));
+        }
         if (format == OutputFormat.RAW) {
             for (LedgerKey key : keys) {
                 out().line(key.key().toString());

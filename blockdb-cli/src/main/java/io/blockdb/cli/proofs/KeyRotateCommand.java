@@ -1,9 +1,8 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.LedgerOption;
-import picocli.CommandLine.Mixin;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
+import io.blockdb.cli.LedgerOption;
 import io.blockdb.cli.UsageException;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.proof.Receipt;
@@ -12,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code key rotate}: changes the key that signs. */
@@ -43,9 +43,9 @@ final class KeyRotateCommand extends BaseCommand {
     private @Nullable Path receiptFile;
 
     @Mixin
-private LedgerOption ledger;
+    private LedgerOption ledger;
 
-@Override
+    @Override
     public Integer call() throws IOException {
         if (lost && receiptFile != null) {
             throw new UsageException("--receipt cannot be combined with --lost: no older key signs for the new one");

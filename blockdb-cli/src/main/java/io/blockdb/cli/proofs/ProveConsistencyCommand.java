@@ -1,9 +1,9 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.ServedShards;
 import io.blockdb.cli.BaseCommand;
+import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.ExitCode;
+import io.blockdb.cli.ServedShards;
 import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.output.Counts;
@@ -48,7 +48,7 @@ public final class ProveConsistencyCommand extends BaseCommand {
         try {
             Checkpoint older = parse("--from", from);
             DatabaseSource source = ledgerOf(older);
-String named = to;
+            String named = to;
             Checkpoint newer = named == null
                     ? new SigningSource(source, messages()).checkpoint(older.treeSize())
                     : parse("--to", named);
@@ -73,14 +73,14 @@ String named = to;
     }
 
     /** With shards, the checkpoint says which ledger is meant. */
-private DatabaseSource ledgerOf(Checkpoint older) throws IOException {
-DatabaseSource source = database();
-ServedShards shards = ServedShards.of(source);
-int shard = shards == null ? -1 : shards.layout().shardOf(older.origin().ledgerId());
-return shards == null || shard < 0 ? source : shards.shard(shard);
-}
+    private DatabaseSource ledgerOf(Checkpoint older) throws IOException {
+        DatabaseSource source = database();
+        ServedShards shards = ServedShards.of(source);
+        int shard = shards == null ? -1 : shards.layout().shardOf(older.origin().ledgerId());
+        return shards == null || shard < 0 ? source : shards.shard(shard);
+    }
 
-private Checkpoint parse(String option, String file) throws IOException {
+    private Checkpoint parse(String option, String file) throws IOException {
         try {
             return ProofFile.checkpoint(session(), file);
         } catch (ProofException e) {

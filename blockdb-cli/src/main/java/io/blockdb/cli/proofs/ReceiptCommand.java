@@ -1,12 +1,12 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.LedgerOption;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.At;
 import io.blockdb.cli.BaseCommand;
+import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.Failure;
+import io.blockdb.cli.LedgerOption;
 import io.blockdb.cli.Limits;
 import io.blockdb.cli.TableOption;
 import io.blockdb.cli.UnknownTable;
@@ -68,9 +68,9 @@ public final class ReceiptCommand extends BaseCommand {
     private @Nullable At at;
 
     @Mixin
-private LedgerOption ledger;
+    private LedgerOption ledger;
 
-@Override
+    @Override
     public Integer call() throws IOException {
         if (sequence != null && at != null) {
             throw new UsageException("--sequence and --at both say which entry: give one of them");
@@ -83,7 +83,7 @@ private LedgerOption ledger;
                 text == null ? null : Limits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", text));
         TableName name = table.toRead();
         DatabaseSource source = key == null ? ledger.one(database()) : ledger.ofKey(database(), name, key);
-Receipt receipt = new SigningSource(source, messages())
+        Receipt receipt = new SigningSource(source, messages())
                 .receipt(db -> key == null ? EntryKey.of(any(db)) : find(db, name, key));
         if (receipt == null) {
             return Failure.NOT_FOUND.report(messages());

@@ -1,14 +1,14 @@
 package io.blockdb.cli.proofs;
 
-import java.util.function.Function;
-import io.blockdb.proof.Keyring;
 import io.blockdb.cli.UsageException;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import picocli.CommandLine.Option;
 
 /** The options that say whose signatures count. */
@@ -39,8 +39,10 @@ public final class TrustedKeys {
         return verifier(signers, threshold);
     }
 
-/** Like {@link #verifier()}, for keys of any number of ledgers. */
-public Keyring keyring() { return trusting(signers, parsed -> new Keyring(parsed, threshold)); }
+    /** Like {@link #verifier()}, for keys of any number of ledgers. */
+    public Keyring keyring() {
+        return trusting(signers, parsed -> new Keyring(parsed, threshold));
+    }
 
     /**
      * Parses verifier keys, one in each element.
@@ -67,10 +69,10 @@ public Keyring keyring() { return trusting(signers, parsed -> new Keyring(parsed
      */
     public static CheckpointVerifier verifier(List<String> signers, int threshold) {
         return trusting(signers, parsed -> new CheckpointVerifier(parsed, threshold));
-}
+    }
 
-private static <T> T trusting(List<String> signers, Function<List<Signer>, T> verifier) {
-List<Signer> parsed = new ArrayList<>();
+    private static <T> T trusting(List<String> signers, Function<List<Signer>, T> verifier) {
+        List<Signer> parsed = new ArrayList<>();
         for (String keys : signers) {
             List<VerifierKey> ofSigner = new ArrayList<>();
             for (String key : keys.strip().split(SEPARATOR, -1)) {

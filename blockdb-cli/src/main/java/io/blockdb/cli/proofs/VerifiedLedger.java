@@ -2,9 +2,6 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.RemoteSource;
-import io.blockdb.cli.UsageException;
-import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.database.Found;
 import io.blockdb.cli.database.Place;
@@ -17,7 +14,6 @@ import io.blockdb.client.ProvedReceipt;
 import io.blockdb.client.StaleCheckpointException;
 import io.blockdb.client.TrustedLedger;
 import io.blockdb.client.UnprovedException;
-import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
@@ -25,15 +21,11 @@ import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
-import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
-import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,16 +43,16 @@ final class VerifiedLedger {
     private final LedgerId ledgerId;
     private final TrustedLedger ledger;
 
-VerifiedLedger(Session session, DatabaseSource source, LedgerMemory memory, CheckpointVerifier signers) {
-this.session = session;
-this.source = source;
-this.signing = new SigningSource(source, session.messages());
-this.memory = memory;
-this.ledgerId = signers.origin().ledgerId();
-this.ledger = new TrustedLedger(signers, memory.checkpoints(ledgerId), new Signed());
-}
+    VerifiedLedger(Session session, DatabaseSource source, LedgerMemory memory, CheckpointVerifier signers) {
+        this.session = session;
+        this.source = source;
+        this.signing = new SigningSource(source, session.messages());
+        this.memory = memory;
+        this.ledgerId = signers.origin().ledgerId();
+        this.ledger = new TrustedLedger(signers, memory.checkpoints(ledgerId), new Signed());
+    }
 
-/** Gets checkpoints and consistency proofs from the database. */
+    /** Gets checkpoints and consistency proofs from the database. */
     private final class Signed implements TrustedLedger.Source {
         @Override
         public Checkpoint checkpoint(long atLeast) {
@@ -116,13 +108,18 @@ this.ledger = new TrustedLedger(signers, memory.checkpoints(ledgerId), new Signe
     }
 
     /** Whether the ledger continues the remembered checkpoint. If not, an error was printed. */
-    boolean continues() throws IOException { return passes(ledger::newest); }
+    boolean continues() throws IOException {
+        return passes(ledger::newest);
+    }
 
-/** Whether the remembered history has the entry of a receipt. If not, an error was printed. */
-boolean has(Receipt receipt) throws IOException { return passes(() -> ledger.check(receipt, null)); }
+    /** Whether the remembered history has the entry of a receipt. If not, an error was printed. */
+    boolean has(Receipt receipt) throws IOException {
+        return passes(() -> ledger.check(receipt, null));
+    }
 
-private boolean passes(Runnable check) throws IOException {
-try { check.run();
+    private boolean passes(Runnable check) throws IOException {
+        try {
+            check.run();
             return true;
         } catch (LedgerConflictException e) {
             tell(e);

@@ -1,8 +1,7 @@
 package io.blockdb.server.http;
 
-import io.blockdb.proof.ShardLayout;
-import io.blockdb.base.TableName;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
@@ -11,6 +10,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Caller;
@@ -100,18 +100,20 @@ final class LedgerResource {
         if (!reads) {
             caller.requireAudit();
         }
-        Receipt signed = Asked.truth(ctx, "cosigned") ? node.database().receipt(receipt.sequence(), node.cosignedCheckpoint()) : receipt;
-byte[] json = (reads ? signed : signed.withheld()).toJsonBytes();
+        Receipt signed = Asked.truth(ctx, "cosigned")
+                ? node.database().receipt(receipt.sequence(), node.cosignedCheckpoint())
+                : receipt;
+        byte[] json = (reads ? signed : signed.withheld()).toJsonBytes();
         AnswerBudget.count(ctx, json.length);
         ctx.contentType("application/json").result(Pieces.of(json).stream());
     }
 
     /** The layout of the shards is as public as the verifier keys, because every verifier needs it. */
-private static boolean seesValues(Caller caller, TableName table) { return table.equals(ShardLayout.TABLE) || caller.mayRead(table); }
+    private static boolean seesValues(Caller caller, TableName table) {
+        return table.equals(ShardLayout.TABLE) || caller.mayRead(table);
+    }
 
-
-
-private void checkpoint(Context ctx) throws IOException {
+    private void checkpoint(Context ctx) throws IOException {
         BlockDb db = Ledgers.asked(ctx, node);
         long atLeast = Asked.number(ctx, "at_least", 0, Long.MAX_VALUE, 0);
         long blocks = db.snapshot().height() + 1;
@@ -181,7 +183,7 @@ private void checkpoint(Context ctx) throws IOException {
 
     private void rotate(Context ctx) throws IOException {
         Ledgers.check(ctx, node);
-JsonBody body = JsonBody.of(ctx, "lost");
+        JsonBody body = JsonBody.of(ctx, "lost");
         KeyRotation rotation;
         try {
             rotation = node.rotateKey(body.truth("lost", false));

@@ -40,7 +40,7 @@ public final class TransactionResource implements AutoCloseable {
     private final ServerConfig.Limits limits;
     private final ThreadPoolExecutor threads;
     private final TransactionCalls calls;
-private final ProofResource proofs;
+    private final ProofResource proofs;
 
     /** @param gate knows the principals for which other members ask */
     public TransactionResource(ServerConfig config, Node node, Gate gate) {
@@ -56,7 +56,7 @@ private final ProofResource proofs;
         threads.allowCoreThreadTimeOut(true);
         this.calls = new TransactionCalls(node, limits, config.cluster().transactionTimeout(), threads);
         this.proofs = new ProofResource(node);
-node.answerWith(this::answerMember);
+        node.answerWith(this::answerMember);
     }
 
     private static Thread daemon(Runnable task) {

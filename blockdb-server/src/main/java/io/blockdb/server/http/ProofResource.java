@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +65,7 @@ final class ProofResource {
                 new Route(HandlerType.GET, "/api/v1/tx/{tx_id}/receipt", Access.READ, this::bundle));
     }
 
-    private <R extends @Nullable Object> R ask(int shard, ShardService.Call<Prover, R> call) throws IOException {
+    private <R> R ask(int shard, ShardService.Call<Prover, R> call) throws IOException {
         return provers == null
                 ? call.on(new LedgerProver(node))
                 : provers.service().call(shard, call);
@@ -106,14 +107,10 @@ final class ProofResource {
         }
         List<Integer> shards = completed(id);
         ReadBudget.awaitTurn(ctx);
-        ShardService.Call<Prover, Bundle.@Nullable Part> prove = prover -> prover.part(id, cosigned);
         List<Bundle.Part> parts = new ArrayList<>();
         for (int shard : shards) {
-            Bundle.Part part = this.<Bundle.@Nullable Part>ask(shard, prove);
-            if (part == null) {
-                throw notCommitted(id);
-            }
-            parts.add(part);
+            parts.add(ask(shard, prover -> Optional.ofNullable(prover.part(id, cosigned)))
+                    .orElseThrow(() -> notCommitted(id)));
         }
         Bundle bundle = new Bundle(parts);
         checkRights(Asked.caller(ctx), bundle);

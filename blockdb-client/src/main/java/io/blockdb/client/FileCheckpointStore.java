@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.base.LedgerId;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
@@ -68,6 +69,11 @@ final class FileCheckpointStore implements CheckpointStore {
                 return true;
             }
         }
+    }
+
+    @Override
+    public CheckpointStore ofLedger(LedgerId ledger) {
+        return new FileCheckpointStore(beside("." + ledger));
     }
 
     private void write(Checkpoint next) throws IOException {

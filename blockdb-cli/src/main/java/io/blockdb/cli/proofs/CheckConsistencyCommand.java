@@ -11,6 +11,7 @@ import io.blockdb.cli.output.Text;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.VerifierKey;
@@ -66,7 +67,7 @@ public final class CheckConsistencyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        CheckpointVerifier trusted = keys.verifier();
+        Keyring keyring = keys.keyring();
         byte[] json = ProofFile.read(session(), proofFile);
         try {
             Checkpoint old = ProofFile.checkpoint(session(), older);
@@ -77,6 +78,7 @@ public final class CheckConsistencyCommand extends BaseCommand {
                         ProofException.Step.CONSISTENCY,
                         "the checkpoints belong to two ledgers, '" + old.origin() + "' and '" + newer.origin() + "'");
             }
+            CheckpointVerifier trusted = keyring.of(old.origin().ledgerId());
             if (old.treeSize() == newer.treeSize() && !old.root().equals(newer.root())) {
                 throw new ProofException(ProofException.Step.CONSISTENCY, evidence(trusted, old, newer));
             }

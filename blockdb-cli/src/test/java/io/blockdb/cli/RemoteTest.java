@@ -178,11 +178,12 @@ class RemoteTest {
 
     @Test
     void unsafeRequestsAreNotRepeated() {
+        server.json(404, "{'error':'NotFound','message':'no layout of shards'}");
         server.broken().json(200, "{'success':true,'vkey':'x','retired':[]}");
         Result result = cli.run("key", "rotate");
         assertEquals(3, result.exit());
         assertTrue(result.err().contains("it is not known whether the request was carried out"), result.err());
-        assertEquals(1, server.asked().size());
+        assertEquals(2, server.asked().size());
     }
 
     @Test

@@ -45,6 +45,7 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,17 +58,28 @@ public final class RemoteDatabase implements Database {
     private final Connection connection;
     private final Writing writing;
     private final Sharding sharding = new Sharding(this);
+    private final UnaryOperator<Call> amendment;
     private @Nullable String author;
 
     /** Creates the database of a connection. Nothing is sent yet. */
     public RemoteDatabase(Connection connection) {
+        this(connection, UnaryOperator.identity());
+    }
+
+    private RemoteDatabase(Connection connection, UnaryOperator<Call> amendment) {
+        this.amendment = amendment;
         this.connection = connection;
         this.writing = new Writing(this);
     }
 
+    /** The same server, for requests that all get further parameters. */
+    RemoteDatabase amending(UnaryOperator<Call> more) {
+        return new RemoteDatabase(connection, call -> more.apply(amendment.apply(call)));
+    }
+
     /** Sends a request, and throws if it is refused. */
     Answer ask(Call call) throws IOException {
-        return Refusal.check(connection.send(call));
+        return Refusal.check(connection.send(amendment.apply(call)));
     }
 
     /** Like {@link #ask}, for an answer in JSON. */
@@ -419,7 +431,7 @@ public final class RemoteDatabase implements Database {
         }
     }
 
-    private IOException misread(String what, MalformedException e) {
+    IOException misread(String what, MalformedException e) {
         return new IOException(place() + " returned an invalid " + what + ": " + e.getMessage(), e);
     }
 

@@ -35,6 +35,26 @@ final class AskingInTransactions {
     private static final List<String> IN_TRANSACTIONS =
             List.of("transactionGet", "transactionScan", "transactionPut", "transactionDelete");
 
+    /** Commits a transaction, and returns its id. */
+    private String committed() throws IOException {
+        String id = ask("begin").expect(201).field("tx_id");
+        ask("transactionPut").with("tx_id", id).expect(200);
+        ask("commit").with("tx_id", id).expect(200);
+        return id;
+    }
+
+    void withoutKey() throws IOException {
+        ask("bundle").with("tx_id", committed()).expect(409);
+        ask("checkpoints").expect(409);
+    }
+
+    /** Commits a transaction, and goes on as a caller without rights. */
+    void changeToStranger(TrialServer server, String stranger) throws IOException {
+        String id = committed();
+        asking.of(server.port(), stranger);
+        ask("bundle").with("tx_id", id).expect(403);
+    }
+
     void everything(TrialServer server) throws Exception {
         ask("createTable")
                 .body("{\"name\":\"accounts\",\"policy\":\"versioned\"}")
@@ -53,6 +73,9 @@ final class AskingInTransactions {
         ask("transactionGet").with("tx_id", id).expect(404);
         ask("commit").with("tx_id", id).expect(200);
         ask("transaction").with("tx_id", id).expect(200);
+        ask("bundle").with("tx_id", id).expect(200);
+        ask("bundle").expect(404);
+        ask("checkpoints").expect(200);
         ask("rollback").with("tx_id", id).expect(410);
         ask("commit").expect(410);
         ask("rollback").expect(200);

@@ -122,6 +122,8 @@ class AuthTest {
         expected.put("GET /api/v1/receipt/k?table=people", "..r.aAp");
         expected.put("GET /api/v1/ledger/receipt?sequence=0", "....aA.");
         expected.put("GET /api/v1/ledger/checkpoint", ".nrwaAp");
+        expected.put("GET /api/v1/ledger/checkpoints", ".nrwaAp");
+        expected.put("GET /api/v1/tx/0/receipt", ".nrwaAp");
         expected.put("GET /api/v1/ledger/consistency?from=1", ".nrwaAp");
         expected.put("GET /api/v1/ledger/keys", ".nrwaAp");
         expected.put("GET /api/v1/ledger/blocks", "....aA.");

@@ -500,6 +500,7 @@ class OpenApiAnswersTest {
             ask("checkpoint").with("at_least", blocks).expect(409);
             ask("consistency").with("from", blocks).expect(409);
             ask("rotateKey").expect(409);
+            new AskingInTransactions(asking).withoutKey();
         }
     }
 
@@ -543,7 +544,7 @@ class OpenApiAnswersTest {
             asking.everywhere(404, request -> request);
             asking.everywhere(406, request -> request.header("Accept: application/xml"));
             broken(server);
-            asking.of(server.port(), nothing);
+            new AskingInTransactions(asking).changeToStranger(server, nothing);
             asking.everywhere(403, request -> request);
             asking.of(server.port(), null);
             asking.everywhere(401, request -> request);

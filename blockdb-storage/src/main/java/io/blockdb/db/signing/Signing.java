@@ -118,7 +118,10 @@ public final class Signing {
         return receipts.of(sequence, covering(sequence));
     }
 
-    /** A checkpoint that covers an entry. */
+    /** As {@link Receipts#of}. */
+public Receipt receipt(long sequence, Checkpoint covering) throws IOException { return receipts.of(sequence, covering); }
+
+/** A checkpoint that covers an entry. */
     private Checkpoint covering(long sequence) throws IOException {
         Checkpointer.Signed newest = remembered();
         if (newest != null && sequence < newest.entries()) {

@@ -36,7 +36,7 @@ final class Cosigning {
      * @throws CannotSignException if fewer members than a majority have signed it
      */
     Checkpoint checkpoint(BlockDb database) throws IOException {
-        Checkpoint checkpoint = database.checkpoint();
+        Checkpoint checkpoint = database.cosign(database.checkpoint());
         byte[] note = checkpoint.note().getBytes(UTF_8);
         Collection<RaftPeer> members = group.peers();
         List<CompletableFuture<Checkpoint>> asked = new ArrayList<>();

@@ -23,7 +23,7 @@ final class CurrentReads {
 
     private static final long IDLE_MILLIS = 10_000;
 
-private final Group group;
+    private final Group group;
     private final Channels channels;
     private final Proposer proposer;
     private final long patienceMillis;

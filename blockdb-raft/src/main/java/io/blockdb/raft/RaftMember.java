@@ -275,7 +275,7 @@ public final class RaftMember implements AutoCloseable {
             }
             if (ready) {
                 clocks.upkeep();
- reads.upkeep();
+                reads.upkeep();
                 absences.look(group.followers(), group::isLost);
             }
             if (ready && preparing.compareAndSet(false, true)) {

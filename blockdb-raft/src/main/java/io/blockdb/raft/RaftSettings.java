@@ -37,7 +37,8 @@ final class RaftSettings {
         // The more these differ, the longer the cluster has no leader.
         set(properties, "rpc.timeout.min", 4 * election.toMillis() / 5 + "ms");
         set(properties, "rpc.timeout.max", 6 * election.toMillis() / 5 + "ms");
-        // A leader that has lost its majority is no candidate for so long. If it has the longest log, nobody else may win.
+        // A leader that has lost its majority is no candidate for so long. If it has the longest log, nobody else may
+        // win.
         set(properties, "leaderelection.leader.step-down.wait-time", 2 * election.toMillis() + "ms");
         // Otherwise Ratis appends a second entry after each commit, to note the commit index.
         set(properties, "log.log-metadata.enabled", "false");

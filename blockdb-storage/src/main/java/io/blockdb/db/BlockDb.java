@@ -621,8 +621,11 @@ public final class BlockDb implements AutoCloseable {
         return signing.receipt(sequence);
     }
 
-/** As {@link #receipt(long)}, under a given checkpoint of this ledger that covers the entry. */
-public Receipt receipt(long sequence, Checkpoint covering) throws IOException { checkOpen(); return signing.receipt(sequence, covering); }
+    /** As {@link #receipt(long)}, under a given checkpoint of this ledger that covers the entry. */
+    public Receipt receipt(long sequence, Checkpoint covering) throws IOException {
+        checkOpen();
+        return signing.receipt(sequence, covering);
+    }
 
     /**
      * Proves that the tree of the first {@code from} blocks is a prefix of the tree of the first {@code to} blocks.

@@ -237,24 +237,29 @@ final class Checkpointer {
      */
     Checkpoint cosign(Checkpoint other) throws IOException {
         requireExtends(other);
-        return checkpointOf(other.treeSize(), other.root());
+        // The newest checkpoint may be one that was accepted from another member, so it cannot be the answer.
+        return signAgain(covering(other.treeSize()), other.treeSize(), other.root());
     }
 
     /** Signs exactly the first blocks, which have this root. */
     Checkpoint checkpointOf(long blocks, Hash root) throws IOException {
+        Checkpoint known = covering(blocks);
+        return known.treeSize() == blocks ? known : signAgain(known, blocks, root);
+    }
+
+    private Checkpoint covering(long blocks) throws IOException {
         LedgerPoint end = ledger.pointAt(blocks);
         Signed signed;
         do {
             signed = step(end);
         } while (signed == null);
-        Checkpoint own = signed.checkpoint();
-        if (own.treeSize() == blocks) {
-            return own;
-        }
-        // The anchor has a newer checkpoint already, so this one needs no record: it says nothing that the newer one
-        // does not.
+        return signed.checkpoint();
+    }
+
+    /** The anchor has a checkpoint that covers these blocks, so this one says nothing new and needs no record. */
+    private Checkpoint signAgain(Checkpoint known, long blocks, Hash root) throws IOException {
         LedgerKeys keys = keys();
-        KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, own);
+        KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, known);
         return Checkpoint.sign(keys.origin(), blocks, root, List.of(chosen.secret()));
     }
 

@@ -119,9 +119,11 @@ public final class Signing {
     }
 
     /** As {@link Receipts#of}. */
-public Receipt receipt(long sequence, Checkpoint covering) throws IOException { return receipts.of(sequence, covering); }
+    public Receipt receipt(long sequence, Checkpoint covering) throws IOException {
+        return receipts.of(sequence, covering);
+    }
 
-/** A checkpoint that covers an entry. */
+    /** A checkpoint that covers an entry. */
     private Checkpoint covering(long sequence) throws IOException {
         Checkpointer.Signed newest = remembered();
         if (newest != null && sequence < newest.entries()) {

@@ -147,6 +147,7 @@ final class GetCommand extends BaseCommand {
     }
 
     private Optional<Found> find(Database db, TableName name, byte[] exact, boolean withPlace) throws IOException {
+        OneShard.note(db, name, messages());
         Found found = moment(db, name, exact).find(name, exact, withPlace);
         if (found == null && base64 && !key.exact()) {
             byte[] decoded = key.canonicalBase64();

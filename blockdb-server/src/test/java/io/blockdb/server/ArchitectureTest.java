@@ -51,7 +51,12 @@ class ArchitectureTest {
                             "io.blockdb.ledger",
                             "io.blockdb.locks"),
             ".redis", List.of("org.eclipse.jetty..", "io.blockdb.ledger", "io.blockdb.locks"),
-            ".feed", List.of("com.fasterxml.jackson.core..", "io.blockdb.ledger", "io.blockdb.raft", "io.blockdb.shards"),
+            ".feed",
+                    List.of(
+                            "com.fasterxml.jackson.core..",
+                            "io.blockdb.ledger",
+                            "io.blockdb.raft",
+                            "io.blockdb.shards"),
             ".metrics",
                     List.of(
                             "com.sun.management..",

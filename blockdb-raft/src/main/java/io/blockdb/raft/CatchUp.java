@@ -9,10 +9,8 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
-import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,12 +104,8 @@ final class CatchUp {
         long begin = System.nanoTime();
         long first = blocks(engine);
         long bytes = 0;
-        Context.CancellableContext call = Context.ROOT.withCancellation();
-        Context before = call.attach();
-        try {
-            Iterator<byte[]> messages = MemberService.blocks(from, first);
-            while (messages.hasNext()) {
-                byte[] message = messages.next();
+        try (ReadAhead messages = MemberService.blocks(from, first)) {
+            for (byte[] message; (message = messages.next()) != null; ) {
                 if (message.length == END_LENGTH) {
                     ByteBuffer end = ByteBuffer.wrap(message);
                     target.append(Engine::sync);
@@ -134,9 +128,6 @@ final class CatchUp {
             }
         } catch (StatusRuntimeException e) {
             throw MemberService.answered(address, e);
-        } finally {
-            // Otherwise the sender would wait for ever after a failure here.
-            call.detachAndCancel(before, null);
         }
         throw new EOFException(address + " sent blocks without an end");
     }

@@ -12,7 +12,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -389,7 +388,7 @@ final class MemberService {
         return future;
     }
 
-    static Iterator<byte[]> blocks(Channel channel, long fromHeight) {
-        return ClientCalls.blockingServerStreamingCall(channel, BLOCKS, CallOptions.DEFAULT, number(fromHeight));
+    static ReadAhead blocks(Channel channel, long fromHeight) {
+        return new ReadAhead(channel, BLOCKS, number(fromHeight));
     }
 }

@@ -30,6 +30,9 @@ final class Membership {
     /** How long the state of the members may take to gather. */
     private static final long STATUS_MILLIS = 800;
 
+    /** Ratis takes about a second to leave a group. */
+    private static final long DISMISS_MILLIS = 3_000;
+
     private static final long CHANGE_MILLIS = 30_000;
     private static final long RETRY_MILLIS = 50;
 
@@ -341,7 +344,7 @@ final class Membership {
     /** Tells a server that it is no member any more. Raft does not. */
     private void dismiss(RaftPeer peer) {
         try {
-            MemberService.dismiss(channels.to(peer.getAddress()), peer.getAddress(), STATUS_MILLIS);
+            MemberService.dismiss(channels.to(peer.getAddress()), peer.getAddress(), DISMISS_MILLIS);
         } catch (IOException e) {
             LOG.info("{} was removed, and does not know it yet: {}", peer.getAddress(), e.getMessage());
         }

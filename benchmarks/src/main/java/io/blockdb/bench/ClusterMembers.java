@@ -104,7 +104,7 @@ final class ClusterMembers implements AutoCloseable {
         long deadline = System.nanoTime() + START_NANOS;
         while (System.nanoTime() < deadline) {
             for (int i = 0; i < ClusterKind.MEMBERS; i++) {
-                if (get(i, "/metrics").contains("\n" + kind.leaderLine())) {
+                if (get(i, "/metrics").replace("{shard=\"0\"}", "").contains("\n" + kind.leaderLine())) {
                     return i;
                 }
             }

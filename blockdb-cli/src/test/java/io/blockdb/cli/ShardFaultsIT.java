@@ -91,6 +91,7 @@ final class ShardFaultsIT {
     private TransactionClients transfers;
     private int shards;
     private volatile boolean enough;
+    private volatile int pauseMillis = 200;
 
     @Test
     void someFaults() throws Exception {
@@ -124,6 +125,7 @@ final class ShardFaultsIT {
                 inject(fault, members.get(random.nextInt(members.size())));
             }
             transfers.awaitCommits(10);
+            pauseMillis = 0;
             await(
                     "there are enough transactions",
                     () -> batches.size() + transfers.ids().size() >= bundles);
@@ -271,7 +273,7 @@ final class ShardFaultsIT {
         return Key.of(TABLE, number + "/" + key % KEYS_OF_A_COUNTER);
     }
 
-    private long count(int number) {
+    private long count(int number) throws InterruptedException {
         List<String> urls = new ArrayList<>(urls(cables.keySet()));
         Collections.rotate(urls, -number);
         long count = 0;
@@ -285,6 +287,8 @@ final class ShardFaultsIT {
                 Optional.ofNullable(client.write(batch).transaction()).ifPresent(batches::add);
                 assertEquals(
                         value, client.get(counter(number, count)).orElseThrow().text());
+                // Leaves processor time to members that start.
+                TimeUnit.MILLISECONDS.sleep(pauseMillis);
             }
         }
         return count;

@@ -119,6 +119,8 @@ final class TransactionClients implements AutoCloseable {
             running.add(threads.submit(() -> {
                 while (!ending) {
                     run(random);
+                    // Leaves processor time to members that start.
+                    TimeUnit.MILLISECONDS.sleep(sharded ? 150 : 0);
                 }
                 return null;
             }));
@@ -230,7 +232,7 @@ final class TransactionClients implements AutoCloseable {
                     settle(random, path, begun, reads, writes);
                 }
             } else {
-                Answer unused = ask(random, "POST", path + "/rollback", Map.of());
+                giveUp(random, path);
             }
         } catch (IOException e) {
             if (path != null && writes.size() == 2) {
@@ -243,10 +245,14 @@ final class TransactionClients implements AutoCloseable {
 
     /** Releases the locks. Otherwise the others would wait until the server aborts the transaction. */
     private void giveUp(Random random, String path) {
-        try {
-            Answer unused = ask(random, "POST", path + "/rollback", Map.of());
-        } catch (IOException away) {
-            Thread.onSpinWait(); // the locks went with the server
+        for (int attempt = 0; attempt < 10; attempt++) {
+            try {
+                if (ask(random, "POST", path + "/rollback", Map.of()).status() < 500) {
+                    return;
+                }
+            } catch (IOException away) {
+                Thread.onSpinWait(); // another server may have its locks
+            }
         }
     }
 

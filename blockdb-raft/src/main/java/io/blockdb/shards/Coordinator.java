@@ -180,27 +180,28 @@ final class Coordinator {
 
     /** Ends parts as far as their shards answer. */
     void endNow(Operation.EndPart step, List<Integer> shards) throws IOException {
-        router.each(shards, shard -> tryToEnd(shard, step));
+        router.each(shards, shard -> tryToEnd(shard, step, true));
     }
 
     void endLater(Operation.EndPart step, List<Integer> shards) {
+        boolean commits = step.decision() != Operation.EndPart.ABORTED;
         for (int shard : shards) {
-            CompletableFuture<?> unused = Blocking.start(router.workers(), () -> tryToEnd(shard, step));
+            CompletableFuture<?> unused = Blocking.start(router.workers(), () -> tryToEnd(shard, step, !commits));
         }
     }
 
-    private boolean tryToEnd(int shard, Operation.EndPart step) {
+    private boolean tryToEnd(int shard, Operation.EndPart step, boolean urgent) {
         try {
-            return end(shard, step);
+            return end(shard, step, urgent);
         } catch (IOException | RuntimeException e) {
             LOG.debug("shard {} will end its part of {} by itself", shard, step.transaction(), e);
             return false;
         }
     }
 
-    private boolean end(int shard, Operation.EndPart step) throws IOException {
+    private boolean end(int shard, Operation.EndPart step, boolean urgent) throws IOException {
         return router.step(shard, participant -> {
-            participant.end(step);
+            participant.end(step, urgent);
             return true;
         });
     }
@@ -211,7 +212,7 @@ final class Coordinator {
         List<Integer> shards = Objects.requireNonNull(decided.decision()).parts().stream()
                 .map(part -> layout.shardOf(part.ledger()))
                 .toList();
-        router.each(shards, shard -> end(shard, new Operation.EndPart(id, decided.forParts())));
+        router.each(shards, shard -> end(shard, new Operation.EndPart(id, decided.forParts()), true));
     }
 
     /** The answer to a refused batch: that of an earlier transaction if the batch repeats it, and otherwise the refusal. */

@@ -15,11 +15,11 @@ import io.blockdb.db.Snapshot;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.CommitRecord;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
@@ -38,6 +38,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
         implements Participant {
     /** How long a batch waits for open parts. */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final Duration END_PATIENCE = Duration.ofMillis(40);
 
     @Override
     public Commit write(Share share) throws IOException {
@@ -59,8 +61,16 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public void end(Operation.EndPart step) throws IOException {
-        write(Share.of(step));
+    public void end(Operation.EndPart step, boolean urgent) throws IOException {
+        if (urgent) {
+            write(Share.of(step));
+            return;
+        }
+        try {
+            Blocking.await(database.shard().endWithNext(step, END_PATIENCE));
+        } catch (LockedException blockIsFull) {
+            write(Share.of(step));
+        }
     }
 
     /** Only older transactions wait for younger ones, so no circle of them waits. */
@@ -68,11 +78,12 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
         long deadline = System.nanoTime() + WAIT_NANOS;
         for (; ; ) {
             try {
-                return Blocking.await(propose(share, router.workers()));
+                return propose(share);
             } catch (LockedException e) {
                 OpenPart holder = e.holder();
                 boolean gone = holder == null
-                        || (givesWay.test(holder) ? endIfDecided(holder).isPresent() : awaitEnd(holder, deadline));
+                        || endIfPossible(holder)
+                        || (!givesWay.test(holder) && awaitEnd(holder, deadline));
                 if (!gone || System.nanoTime() - deadline > 0) {
                     throw e;
                 }
@@ -80,14 +91,18 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
         }
     }
 
-    /** Proposes a batch once, and does not wait for locks. */
-    CompletableFuture<Commit> propose(Share share, Executor answers) {
+    /** A home that does not answer is no reason to doubt the outcome of the batch that waits. */
+    private boolean endIfPossible(OpenPart holder) {
         try {
-            return database.shard()
-                    .write(share.author(), share.operations(), share.conditions(), share.requestId(), answers);
-        } catch (IOException | RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
+            return endIfDecided(holder).isPresent();
+        } catch (IOException e) {
+            return false;
         }
+    }
+
+    /** Proposes a batch once, and does not wait for locks. */
+    Commit propose(Share share) throws IOException {
+        return database.shard().write(share.author(), share.operations(), share.conditions(), share.requestId());
     }
 
     private boolean awaitEnd(OpenPart part, long deadline) throws IOException {
@@ -127,7 +142,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
         Optional<Ending> decided =
                 router.step(router.layout().shardOf(part.home()), home -> home.outcome(part.transaction()));
         if (decided.isPresent() && open(part.transaction()) != null) {
-            end(new Operation.EndPart(part.transaction(), decided.get().forParts()));
+            end(new Operation.EndPart(part.transaction(), decided.get().forParts()), true);
         }
         return decided;
     }
@@ -143,7 +158,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
                         router.layout().shardOf(part.home()),
                         home -> home.abort(part.transaction(), "its coordinator did not commit it in time"))
                 .orElseThrow();
-        end(new Operation.EndPart(part.transaction(), decided.forParts()));
+        end(new Operation.EndPart(part.transaction(), decided.forParts()), true);
     }
 
     void awaitCurrent() throws IOException {
@@ -175,8 +190,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     public Optional<Ending> abort(String transaction, String reason) throws IOException {
         try {
             if (applied(transaction).isEmpty()) {
-                Blocking.await(
-                        propose(Share.of(new Operation.EndTransaction(transaction, false, reason)), router.workers()));
+                propose(Share.of(new Operation.EndTransaction(transaction, false, reason)));
             }
         } catch (RefusedException e) {
             if (e.reason() != Reason.TRANSACTION_ENDED && e.reason() != Reason.LOCKED) {

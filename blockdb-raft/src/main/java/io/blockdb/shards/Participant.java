@@ -23,8 +23,12 @@ interface Participant {
     /** Commits a transaction whose home this is. Meets other transactions as {@link #prepare} does. */
     Commit decide(Share share, Operation.Decide step, long age) throws IOException;
 
-    /** Ends a part. */
-    void end(Operation.EndPart step) throws IOException;
+    /**
+     * Ends a part.
+     *
+     * @param urgent whether somebody waits for it. Otherwise it may wait a moment to share a round of Raft with another write
+     */
+    void end(Operation.EndPart step, boolean urgent) throws IOException;
 
     /** How a transaction has ended here by now. */
     Optional<Ending> outcome(String transaction) throws IOException;

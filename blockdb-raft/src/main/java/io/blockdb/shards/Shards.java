@@ -137,8 +137,9 @@ public final class Shards {
         if (member == null) {
             return start(() -> coordinator.write(split));
         }
-        return participant(home, member)
-                .propose(split.share(home), answers)
+        return member.openDatabase()
+                .shard()
+                .writeAsync(batch, answers)
                 .whenComplete((commit, failure) -> replicas.release(home))
                 .thenApply(commit -> new Written(home, commit, null))
                 .exceptionallyCompose(failure -> failure.getCause() instanceof LockedException

@@ -84,11 +84,9 @@ final class ProtocolTest extends WithThreeShards {
         refused(Reason.LOCKED, () -> ledger.transactions().abort("t", "only its home may"));
         refused(
                 Reason.LOCKED,
-                () -> Blocking.await(shards.shard(1)
-                        .propose(
-                                Share.of(new Operation.Erase(
-                                        shards.openParts().get(0).sequence() - 1, "")),
-                                Runnable::run)));
+                () -> shards.shard(1)
+                        .propose(Share.of(
+                                new Operation.Erase(shards.openParts().get(0).sequence() - 1, ""))));
         assertEquals(entries, shards.entries());
         ledger.write(shards.batch(TABLE, "other", "1free").expectAbsent(TABLE, shards.key("1read")));
     }

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -192,6 +194,18 @@ final class CommitPipeline {
         if (!led.get()) {
             askForLeader();
         }
+    }
+
+    /** As {@link #commitAsync}, but the batch waits a while for another one, with which it shares its block and its sync. */
+    void commitWithNext(Batch batch, Duration patience, Answer taker) {
+        Waiting waiting = new Waiting(batch, null, taker, Runnable::run, timings.now());
+        join(waiting);
+        CompletableFuture.delayedExecutor(patience.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
+                .execute(() -> {
+                    if (!waiting.taken) {
+                        askForLeader();
+                    }
+                });
     }
 
     private void join(Waiting waiting) {

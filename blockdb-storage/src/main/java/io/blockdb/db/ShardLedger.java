@@ -16,6 +16,7 @@ import io.blockdb.proof.DoneRecord;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -77,20 +78,31 @@ public final class ShardLedger {
     }
 
     /**
-     * As {@link BlockDb#writeAsync}, for any operations. The future fails with a {@link LockedException} if an open part is in
-     * the way.
+     * As {@link BlockDb#write}, for any operations.
+     *
+     * @throws LockedException if an open part is in the way
      */
-    public CompletableFuture<Commit> write(
-            String author,
-            List<Operation> operations,
-            List<Condition> conditions,
-            byte @Nullable [] requestId,
-            Executor answers)
+    public Commit write(
+            String author, List<Operation> operations, List<Condition> conditions, byte @Nullable [] requestId)
             throws IOException {
-        WriteBatch batch = new WriteBatch().author(author);
-        operations.forEach(batch::add);
-        conditions.forEach(batch::expect);
-        return writes.writeAsync(requestId == null ? batch : batch.requestId(requestId), answers);
+        return writes.write(operations, author, requestId, conditions);
+    }
+
+    /** As {@link BlockDb#writeAsync}. The future fails with a {@link LockedException} if an open part is in the way. */
+    public CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor answers) {
+        try {
+            return writes.writeAsync(batch, answers);
+        } catch (IOException | RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /**
+     * Ends a part in the block of the next write, or alone if none comes in time. The future completes in the committing
+     * thread, so what depends on it must not block.
+     */
+    public CompletableFuture<Commit> endWithNext(Operation.EndPart step, Duration patience) throws IOException {
+        return writes.systemWithNext(step, patience);
     }
 
     /** The parts that are open in a snapshot, in the order of the ledger. */

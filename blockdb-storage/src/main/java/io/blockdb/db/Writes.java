@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -153,6 +154,19 @@ final class Writes {
     /** Commits operations on system tables as one batch. */
     Commit system(List<Operation> operations, String author) throws IOException {
         return pipeline().commit(prepare(operations, author, null, List.of()));
+    }
+
+    /** As {@link CommitPipeline#commitWithNext}. The future completes in the committing thread. */
+    CompletableFuture<Commit> systemWithNext(Operation operation, Duration patience) throws IOException {
+        CompletableFuture<Commit> future = new CompletableFuture<>();
+        pipeline().commitWithNext(prepare(List.of(operation), "", null, List.of()), patience, (commit, failure) -> {
+            if (failure == null) {
+                future.complete(commit);
+            } else {
+                future.completeExceptionally(failure);
+            }
+        });
+        return future;
     }
 
     /** The pipeline. Throws if the database accepts no writes now. */

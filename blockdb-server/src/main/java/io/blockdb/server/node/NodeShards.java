@@ -71,7 +71,17 @@ public final class NodeShards {
 
     /** What is wrong with a shard or with a replica of this member; empty if nothing is. */
     String problem() {
-        return problem(created.join().replicas().lastCensus());
+        Census census = created.join().replicas().lastCensus();
+        String problem = problem(census);
+        int wanted = Math.min(
+                member.config.cluster().replicationFactor(), census.members().size());
+        for (int shard = 1; shard < count() && problem.isEmpty(); shard++) {
+            if (census.voters(shard).size() < wanted) {
+                problem = "shard " + shard + " has " + census.voters(shard).size() + " of " + wanted
+                        + " replicas: see 'cluster balance --plan'";
+            }
+        }
+        return problem;
     }
 
     private String problem(Census census) {

@@ -85,6 +85,8 @@ public record Census(List<Voter> members, List<ReplicaStatus> replicas) {
 
     private void planReplicas(int shard, List<Voter> wanted, List<Move> moves) {
         List<Voter> voters = voters(shard);
+        // A new replica gets its key from an old one, which must stay until then.
+        boolean signs = of(shard).stream().anyMatch(ReplicaStatus::canSign);
         String incomplete = "";
         for (Voter member : wanted) {
             ReplicaStatus replica = of(shard, member);
@@ -98,7 +100,7 @@ public record Census(List<Voter> members, List<ReplicaStatus> replicas) {
             } else if (answers && replica == null) {
                 moves.add(move(Move.Kind.REMOVE, shard, member, "it has lost its replica, and must join again", ""));
             }
-            if (!voters.contains(member) || replica == null || !replica.serves() || !replica.canSign()) {
+            if (!voters.contains(member) || replica == null || !replica.serves() || (signs && !replica.canSign())) {
                 incomplete = "the replica on " + member.nodeId() + " does not serve yet";
             }
         }

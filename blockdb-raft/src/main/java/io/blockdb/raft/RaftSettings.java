@@ -9,6 +9,8 @@ import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
+import org.apache.ratis.util.SizeInBytes;
 
 /** How Ratis is set up, and why it differs from its defaults. */
 final class RaftSettings {
@@ -21,7 +23,21 @@ final class RaftSettings {
     /** Milliseconds between two heartbeats. Ratis has no setting for it: {@link CommitPushRpc} reads this one. */
     static final String HEARTBEAT = "blockdb.heartbeat";
 
+    /** Direct memory that the connections need at least. */
+    private static final long NETWORK_BYTES = 32L << 20;
+
     private RaftSettings() {}
+
+    /** @throws IOException if the JVM has no room for the write buffers of so many Raft logs */
+    static void requireMemory(int logs) throws IOException {
+        long needed = NETWORK_BYTES + logs * SizeInBytes.valueOf(WRITE_BUFFER).getSize();
+        long allowed = PlatformDependent.maxDirectMemory();
+        if (needed > allowed) {
+            throw new IOException(logs + " shards need " + (needed >> 20) + " MB of direct memory, and this JVM allows "
+                    + (allowed >> 20) + " MB. Add -XX:MaxDirectMemorySize=" + ((2 * needed) >> 20)
+                    + "m to BLOCKDB_JAVA_OPTS");
+        }
+    }
 
     static RaftProperties of(MemberConfig config, Path storage) throws IOException {
         Files.createDirectories(storage);

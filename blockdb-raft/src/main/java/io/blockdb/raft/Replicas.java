@@ -52,9 +52,10 @@ public final class Replicas implements AutoCloseable {
     /**
      * Creates a member that does not run yet. All shards share the memory and the open files that the options give one database.
      *
-     * @throws IOException if the port is taken
+     * @throws IOException if the port is taken, or the JVM has too little direct memory
      */
     public Replicas(MemberConfig config, ShardSettings settings) throws IOException {
+        RaftSettings.requireMemory(settings.shards()); // Any member may come to hold all of them.
         Options one = config.options();
         this.resources = new Resources(
                 one.pageCacheSize(),

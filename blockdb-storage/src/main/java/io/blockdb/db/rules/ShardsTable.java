@@ -3,6 +3,7 @@ package io.blockdb.db.rules;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Decider.Finding;
 import io.blockdb.db.Operation;
@@ -60,6 +61,11 @@ public final class ShardsTable extends SystemTable {
                     Reason.LEVEL_CONFLICT,
                     "shards need level " + LEVEL + " of the rules, which is "
                             + question.rules().batchLevel());
+        }
+        LedgerId own = question.rules().ledgerId();
+        if (own == null
+                || ((Operation.DeclareShards) question.operation()).layout().shardOf(own) < 0) {
+            throw question.refuse(Reason.INVALID, "the layout does not name this ledger");
         }
         Standing.Current current = question.current();
         if (current != null && question.isValue(current, valueOf(question))) {

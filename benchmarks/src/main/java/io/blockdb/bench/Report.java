@@ -26,7 +26,7 @@ final class Report implements Callable<Integer> {
             names = "--sections",
             split = ",",
             defaultValue = "benchmarks/findings.md,benchmarks/proofs.md,benchmarks/http.md,benchmarks/watch.md,"
-                    + "benchmarks/transactions.md,benchmarks/redis.md,benchmarks/find.md",
+                    + "benchmarks/transactions.md,benchmarks/redis.md,benchmarks/find.md,benchmarks/shards.md",
             description =
                     "What people write of it, and measured by other means, in Markdown (default ${DEFAULT-VALUE}).")
     private List<Path> sections = List.of();
@@ -36,6 +36,12 @@ final class Report implements Callable<Integer> {
             defaultValue = "docs/performance.md",
             description = "The page; charts go to a directory of its name beside it (default ${DEFAULT-VALUE}).")
     private Path out = Path.of("");
+
+    @Option(
+            names = "--cluster-findings",
+            defaultValue = "benchmarks/cluster.md",
+            description = "Text after the tables of the cluster (default ${DEFAULT-VALUE}).")
+    private Path clusterFindings = Path.of("");
 
     @Override
     public Integer call() throws Exception {
@@ -49,6 +55,7 @@ final class Report implements Callable<Integer> {
         }
         if (Files.exists(clusterFile)) {
             ClusterTables.write(prose, ResultFiles.read(clusterFile, ClusterResults.class));
+            prose.block(Files.readString(clusterFindings));
         }
         Path absolute = out.toAbsolutePath();
         String name = String.valueOf(absolute.getFileName()).replaceFirst("\\.md$", "");

@@ -47,6 +47,10 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- Most of these tests use one core, and they share no port and no file. -->
+          <forkCount>2</forkCount>
+        </configuration>
         <executions>
           <!-- A library user passes no JVM flags. Tests tagged no-flags run a second time that way. -->
           <execution>

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ones. A write with an unknown outcome that is repeated with its key exists once. {@code -Dblockdb.kill.rounds} makes
  * it longer.
  */
+@Tag("once")
 final class ServerKillIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 3);
     private static final int ROUNDS_SOAK = Integer.getInteger("blockdb.kill.rounds", 100);

@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Invariants of every sequence of flushes and compactions, simulated without files. */
+@Tag("once")
 final class CompactionPickerTest {
     /** 20 entries in each file. */
     private static final CompactionOptions OPTIONS = new CompactionOptions(4, 20 * IndexSimulation.ENTRY_BYTES);

@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Timeout;
  * opened again.
  */
 @Timeout(300)
+@Tag("once")
 class FailureOutsideLedgerTest {
     private static final Path INDEX = Workload.ROOT.resolve("index");
     private static final long PATIENCE_NANOS = 120_000_000_000L;

@@ -24,9 +24,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Repairs of damaged databases: what is rebuilt, what is taken from a copy, what is refused, and what remains lost. */
+@Tag("once")
 class RepairTest {
     private static final Path COPY = Path.of("/mnt/copy");
     private static final CopyProgress QUIET = (done, total) -> {};

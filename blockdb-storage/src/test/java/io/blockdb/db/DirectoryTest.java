@@ -161,7 +161,7 @@ class DirectoryTest {
         try (BlockDb db = open()) {
             db.put("key".getBytes(UTF_8), "value".getBytes(UTF_8));
             Planned raise = Planned.system(
-                    SystemTables.FORMAT, LevelTable.KEY, "{\"level\":5,\"writer\":\"blockdb 9.0.0\"}".getBytes(UTF_8));
+                    SystemTables.FORMAT, LevelTable.KEY, "{\"level\":99,\"writer\":\"blockdb 9.0.0\"}".getBytes(UTF_8));
             BlockEntry entry = raise.encode(new byte[0], false);
             LedgerPoint head = Objects.requireNonNull(db.engine().head());
             BlockHeader header = new BlockHeader(

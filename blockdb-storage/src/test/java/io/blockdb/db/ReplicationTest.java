@@ -318,7 +318,7 @@ class ReplicationTest {
                     put("_tables", "t", "[]"),
                     put("_tables", "t", "{\"policy\":\"other\",\"erasable\":false}"),
                     put("_format", "level", "{}"),
-                    put("_format", "level", "{\"level\":5,\"writer\":\"blockdb 9\"}"))) {
+                    put("_format", "level", "{\"level\":99,\"writer\":\"blockdb 9\"}"))) {
                 refused(engine, () -> engine.engine.appendVerified(following(engine, entry)));
             }
             assertEquals(before, engine.state());

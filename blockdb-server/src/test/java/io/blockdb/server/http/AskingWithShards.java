@@ -17,13 +17,18 @@ final class AskingWithShards {
     }
 
     void everything(Path directory) throws Exception {
-        try (ShardedServers cluster = new ShardedServers(directory, 2, Map.of())) {
+        try (ShardedServers cluster = new ShardedServers(
+                directory,
+                2,
+                Map.of("database.backup_dir", directory.resolve("backups").toString()))) {
             asking.of(cluster.member(0).port(), null);
             ask("createTable").body("{\"name\":\"t\",\"erasable\":true}").expect(201);
             String key = cluster.key("t", "k", 1);
             ask("batch")
                     .body(ShardReportsTest.batch(List.of(cluster.key("t", "k", 0), key)))
                     .expect(201);
+            ask("watch").with("table", "t").with("from", 0).expectEvents(key);
+            ask("backup").expect(200);
             ask("erase").body(ShardReportsTest.erasure(key)).expect(200);
             ask("scan").with("at", ask("scan").expect(200).field("cut")).expect(200);
             for (String id : List.of("find", "listTables", "erasures", "health", "stats", "clusterStatus")) {

@@ -39,7 +39,7 @@ final class RelayedRightsTest {
         }
         try (ShardedServers cluster =
                 new ShardedServers(temp, 4, Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true"))) {
-            cluster.growTo(4);
+            cluster.growTo(4, admin);
             RunningServer member = cluster.member(IntStream.range(0, 4)
                     .filter(each -> !cluster.holds(each, 1))
                     .findFirst()

@@ -44,8 +44,12 @@ final class ShardedServers implements AutoCloseable {
         return root.resolve("node" + member);
     }
 
-    /** Adds members, and waits until each shard but shard 0 is on three of them. From four on, some member lacks a shard. */
-    void growTo(int count) throws Exception {
+    /**
+     * Adds members, and waits until no replica is left to move. From four on, some member lacks a shard.
+     *
+     * @param credentials a header, if the cluster needs one
+     */
+    void growTo(int count, String... credentials) throws Exception {
         while (members.size() < count) {
             start(Map.of("cluster.join", "127.0.0.1:" + member(0).port()));
         }
@@ -57,11 +61,10 @@ final class ShardedServers implements AutoCloseable {
                                                 .filter(member -> holds(member, shard))
                                                 .count()
                                         == replicas)
-                        && IntStream.range(0, count)
-                                .allMatch(member -> IntStream.range(1, shards)
-                                                .filter(shard -> holds(member, shard))
-                                                .count()
-                                        >= (shards - 1) * replicas / count));
+                        && member(count - 1)
+                                .get("/cluster/balance", credentials)
+                                .body()
+                                .contains("\"moves\":[]"));
     }
 
     boolean holds(int member, int shard) {

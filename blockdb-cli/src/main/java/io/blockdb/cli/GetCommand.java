@@ -4,7 +4,6 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.database.Found;
-import io.blockdb.cli.database.Moment;
 import io.blockdb.cli.database.Place;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
@@ -148,23 +147,15 @@ final class GetCommand extends BaseCommand {
 
     private Optional<Found> find(Database db, TableName name, byte[] exact, boolean withPlace) throws IOException {
         OneShard.note(db, name, messages());
-        Found found = moment(db, name, exact).find(name, exact, withPlace);
+        Found found = At.of(db, at).find(name, exact, withPlace);
         if (found == null && base64 && !key.exact()) {
             byte[] decoded = key.canonicalBase64();
-            found = decoded == null ? null : moment(db, name, decoded).find(name, decoded, withPlace);
+            found = decoded == null ? null : At.of(db, at).find(name, decoded, withPlace);
         }
         if (found == null) {
             UnknownTable.note(db, name, messages());
         }
         return Optional.ofNullable(found);
-    }
-
-    /** With shards, a height is one of the key's own ledger. */
-    private Moment moment(Database db, TableName name, byte[] exact) throws IOException {
-        ServedShards shards = at == null ? null : ServedShards.of(database());
-        return shards == null
-                ? At.of(db, at)
-                : shards.shard(shards.shardOf(name, exact)).reading(ledger -> At.of(ledger, at));
     }
 
     private void print(Found found, byte[] value, OutputFormat format) throws IOException {

@@ -331,6 +331,18 @@ final class ProtocolTest extends WithThreeShards {
         shards.move(1);
     }
 
+    @Test
+    void aBackupWithOnlyTheIntentionHasACopyOfTheValue() throws IOException {
+        shards.decide("t", shards.puts("value", "0a", "1a"));
+        BlockDb ledger = shards.ledger(1);
+        ledger.shardBackups()
+                .announce(temp.resolve("backup").toString(), ledger.snapshot().height() + 1);
+        shards.recover();
+        assertEquals(
+                List.of(temp.resolve("backup")),
+                ledger.copiesOf(ledger.find(TABLE, shards.key("1a")).sequence()).backups());
+    }
+
     private long copiesOnDisk(String text) throws IOException {
         long copies = 0;
         try (Stream<Path> files = Files.list(temp.resolve("shard1/ledger"))) {

@@ -399,7 +399,7 @@ public final class BlockDb implements AutoCloseable {
     /** Where copies of an entry's value may remain after the value is erased. The entry must be in the ledger. */
     public ErasureCopies copiesOf(long sequence) throws IOException {
         checkOpen();
-        return erasing.copiesOf(sequence);
+        return erasing.copiesOf(shard.firstCopyOf(sequence));
     }
 
     /**

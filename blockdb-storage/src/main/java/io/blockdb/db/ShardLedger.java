@@ -167,12 +167,16 @@ public final class ShardLedger {
     /** The operations that erase a value, and its intention if a part has written it. */
     List<Operation> erasuresOf(long sequence, String reason) throws IOException {
         Operation value = new Operation.Erase(sequence, reason);
+        long first = firstCopyOf(sequence);
+        return first == sequence ? List.of(value) : List.of(value, new Operation.Erase(first, reason));
+    }
+
+    /** The first entry that has the value of an entry: its intention if a part has written it, and otherwise itself. */
+    long firstCopyOf(long sequence) throws IOException {
         String transaction = engine.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
         Revision outcome = transaction == null ? null : outcome(transaction);
         DoneRecord done = outcome == null ? null : DoneRecord.parse(Objects.requireNonNull(outcome.value()));
-        return outcome == null || done == null
-                ? List.of(value)
-                : List.of(value, new Operation.Erase(done.prepared() - (outcome.sequence() - sequence), reason));
+        return outcome == null || done == null ? sequence : done.prepared() - (outcome.sequence() - sequence);
     }
 
     /** What the blocks from a sequence to the end of a snapshot need of other ledgers: for each block and ledger the newest entry. */

@@ -31,7 +31,9 @@ final class HeapShare {
         long share = Math.max(SMALLEST, heap / SHARES);
         int memtables = asked.readOnly() ? Opener.READ_ONLY_MEMTABLES_MAX : 2;
         long memtable = Math.min(asked.memtableSizeLimit(), share / memtables);
-        long frozen = Math.max(1, Math.min(asked.memtablesMax(), share / memtable - 1));
+        // Writers wait when this many are full, so the active one is empty then. With only one they would wait for each
+        // flush.
+        long frozen = Math.min(asked.memtablesMax(), share / memtable);
         long pages = Math.min(asked.pageCacheSize(), share);
         long sstable = Math.min(asked.sstableSize(), Math.max(SMALLEST, heap / SSTABLE_SHARES));
         Options defaults = Options.defaults();

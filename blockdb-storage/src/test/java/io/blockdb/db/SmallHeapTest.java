@@ -68,7 +68,8 @@ class SmallHeapTest {
     void defaultsAdaptToASmallHeapWithoutANote() {
         for (long heap = 16; heap < 980; heap += 7) {
             Options fitted = fit(Options.defaults(), heap);
-            long memtables = fitted.memtableSizeLimit() * (1 + fitted.memtablesMax());
+            long memtables = fitted.memtableSizeLimit() * fitted.memtablesMax();
+            assertTrue(fitted.memtablesMax() >= 2, () -> "writers would wait for each flush: " + fitted);
             assertTrue(memtables <= heap * MEGABYTE / 3, () -> "memtables: " + fitted);
             assertTrue(fitted.pageCacheSize() <= heap * MEGABYTE / 3, () -> "pages: " + fitted);
             assertEquals(List.of(), notes);

@@ -9,6 +9,9 @@ package io.blockdb.ledger;
  * @param value the value with its salt, or erased
  */
 public record BlockEntry(byte[] leaf, byte[] leafHash, StoredValue value) {
+    /** The longest value that a short frame can hold. */
+    public static final int SHORT_VALUE_MAX = 255;
+
     private static final int SALT_LENGTH_OFFSET = 2;
     private static final int VALUE_LENGTH_OFFSET = 12;
 

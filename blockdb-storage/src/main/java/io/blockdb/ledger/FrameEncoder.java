@@ -4,6 +4,7 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Position;
 import io.blockdb.proof.BlockHeader;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the frame of a block in a reusable buffer.
@@ -90,8 +91,28 @@ final class FrameEncoder {
                 smallStoredLength,
                 small.size(),
                 inlineValueLimit,
-                valueAreaLength);
+                valueAreaLength,
+                0);
         FrameFormat.encodeHead(head, nonce, frame.array(), 0);
+        return frame;
+    }
+
+    /**
+     * Builds the short frame of a block, for the end of a segment.
+     *
+     * @return the frame, in the encoder's buffer, valid until the next call; null if the block needs a full frame
+     */
+    @Nullable
+    ByteWriter encodeShort(SegmentWriter segment, BlockHeader header, List<BlockEntry> entries, long durableBlocks) {
+        BlockEntry entry = entries.get(0);
+        if (entries.size() > 1
+                || entry.isFramed(inlineValueLimit)
+                || !ShortFrameFormat.holds(segment.header(), header, entry, durableBlocks)) {
+            return null;
+        }
+        reset(1);
+        valueOffsets[0] = 0;
+        ShortFrameFormat.encode(segment.header(), segment.end(), header, entry, durableBlocks, frame);
         return frame;
     }
 

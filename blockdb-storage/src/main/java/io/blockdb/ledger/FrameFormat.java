@@ -79,7 +79,11 @@ final class FrameFormat {
 
     private FrameFormat() {}
 
-    /** The fields of a frame head. */
+    /**
+     * The fields of a frame head.
+     *
+     * @param shortLength length of the {@link ShortFrameFormat short frame} in which the block is stored; 0 if it is not
+     */
     record Head(
             long offset,
             long height,
@@ -92,7 +96,12 @@ final class FrameFormat {
             int smallStoredLength,
             int smallRawLength,
             int inlineValueLimit,
-            int valueAreaLength) {
+            int valueAreaLength,
+            int shortLength) {
+
+        boolean isShort() {
+            return shortLength > 0;
+        }
 
         /** Length of the body without its padding. */
         int bodyLength() {
@@ -104,21 +113,26 @@ final class FrameFormat {
             return SegmentFormat.padded(HEAD_LENGTH + bodyLength());
         }
 
-        /** Length of the whole frame: a multiple of 8. */
+        /** Length of the frame in its segment: a multiple of 8. */
         int frameLength() {
-            return valueAreaStart() + valueAreaLength;
+            return isShort() ? shortLength : valueAreaStart() + valueAreaLength;
         }
     }
 
     /** Writes the head with its checksum to {@code target} at {@code at}. */
     static void encodeHead(Head head, long nonce, byte[] target, int at) {
+        encodeHead(head, head.bodyCrc, nonce, target, at);
+    }
+
+    /** Writes a head that does not know the checksum of its body. */
+    static void encodeHead(Head head, int bodyCrc, long nonce, byte[] target, int at) {
         INT.set(target, at, MAGIC);
         LONG.set(target, at + 8, nonce);
         LONG.set(target, at + 16, head.offset);
         LONG.set(target, at + 24, head.height);
         LONG.set(target, at + 32, head.durableBlocks);
         head.position.copyTo(target, at + 40);
-        INT.set(target, at + 72, head.bodyCrc);
+        INT.set(target, at + 72, bodyCrc);
         SHORT.set(target, at + 76, (short) VERSION);
         SHORT.set(target, at + 78, (short) (head.lz4 ? FLAG_LZ4 : 0));
         INT.set(target, at + 80, head.valueCount);
@@ -213,12 +227,13 @@ final class FrameFormat {
                 (int) INT.get(bytes, at + 88),
                 (int) INT.get(bytes, at + 92),
                 (int) INT.get(bytes, at + 96),
-                (int) INT.get(bytes, at + 100));
+                (int) INT.get(bytes, at + 100),
+                0);
         checkLengths(file, head);
         return head;
     }
 
-    private static void checkLengths(String file, Head head) throws CorruptionException {
+    static void checkLengths(String file, Head head) throws CorruptionException {
         int signs = head.valueCount
                 | head.leafLength
                 | head.smallStoredLength

@@ -36,7 +36,7 @@ final class FrameIndex {
         boolean isMissing(long offset) {
             long last = offsets[offsets.length - 1];
             if (offset >= last) {
-                return offset - last >= INTERVAL; // The usual case: appends call this for each frame.
+                return offset - last >= INTERVAL; // The usual case: walks call this for each frame.
             }
             int before = floorIndex(offsets, offset);
             return offset - offsets[before] >= INTERVAL && offsets[before + 1] - offset >= INTERVAL;

@@ -3,8 +3,6 @@ package io.blockdb.ledger;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.proof.BlockHeader;
-import io.blockdb.proof.MalformedException;
-import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +32,7 @@ final class FrameReader {
     private long windowStart;
     private int windowLength;
 
-    /** Creates a reader with a window of this size, which must be several times the length of a frame head. */
+    /** Creates a reader with a window of this size, which must hold the longest short frame. */
     FrameReader(Segment segment, int windowSize) {
         this.segment = segment;
         this.window = new byte[windowSize];
@@ -52,7 +50,7 @@ final class FrameReader {
     Kind kindAt(long offset) throws IOException {
         int available = load(offset, SegmentFormat.SEAL_LENGTH);
         int magic = available < 4 ? 0 : SegmentFormat.getInt(window, indexOf(offset));
-        if (magic == FrameFormat.MAGIC) {
+        if (magic == FrameFormat.MAGIC || isShort(offset)) {
             return Kind.BLOCK;
         }
         if (magic == SegmentFormat.SEAL_MAGIC) {
@@ -99,8 +97,17 @@ final class FrameReader {
         }
     }
 
+    private boolean isShort(long offset) throws IOException {
+        return load(offset, 1) > 0 && ShortFrameFormat.isMarker(window[indexOf(offset)]);
+    }
+
     /** Reads the head of the frame at an offset. */
     FrameFormat.Head headAt(long offset) throws IOException {
+        if (isShort(offset)) {
+            need(offset, ShortFrameFormat.HEAD_LENGTH, "block head");
+            need(offset, ShortFrameFormat.length(window, indexOf(offset)), "block");
+            return ShortFrameFormat.parseHead(segment.name(), window, indexOf(offset), segment.header(), offset);
+        }
         need(offset, FrameFormat.HEAD_LENGTH, "block head");
         return FrameFormat.parseHead(
                 segment.name(), window, indexOf(offset), segment.header().nonce(), offset);
@@ -120,7 +127,8 @@ final class FrameReader {
     /** Reads the block at an offset without the values that have their own frames. */
     LedgerBlock bodyAt(long offset) throws IOException {
         FrameFormat.Head head = headAt(offset);
-        return raw(offset, head, new byte[head.valueAreaStart()]).decode();
+        return raw(offset, head, new byte[head.frameLength() - head.valueAreaLength()])
+                .decode();
     }
 
     private RawBlock raw(long offset, FrameFormat.Head head, byte[] frame) throws IOException {
@@ -133,8 +141,8 @@ final class FrameReader {
 
     /**
      * Finds the frame of a height, or the one that contains a sequence number. Starts at the nearest frame in the index
-     * and follows the frame heads. On the way it does not verify the checksums of block headers, but checks that each
-     * continues the previous one.
+     * and follows the frame heads. On the way it does not verify the checksums of block headers and short frames, but checks
+     * that each continues the previous one.
      *
      * @param height the height to look for, or {@link Long#MAX_VALUE}
      * @param sequence the sequence to look for, or {@link Long#MAX_VALUE}
@@ -147,16 +155,20 @@ final class FrameReader {
         long offset = start.offset();
         long before = -1;
         for (; ; ) {
-            need(offset, FrameFormat.HEAD_LENGTH, "block head");
             int available = load(offset, FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH);
             int at = indexOf(offset);
-            int length = FrameFormat.frameLength(window, at, segment.header().nonce(), offset);
-            long entryCount = length < 0 || available < FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH
-                    ? -1
-                    : BlockHeader.entryCount(window, at + FrameFormat.HEAD_LENGTH, nextHeight, nextSequence);
-            if (entryCount < 0) {
-                length = headAt(offset).frameLength();
-                entryCount = checkedEntryCount(before, offset, nextHeight, nextSequence);
+            int length = -1;
+            long entryCount = -1;
+            if (available >= ShortFrameFormat.HEAD_LENGTH && ShortFrameFormat.isMarker(window[at])) {
+                length = ShortFrameFormat.length(window, at);
+                entryCount =
+                        ShortFrameFormat.continues(window, at, segment.header(), nextHeight, nextSequence) ? 1 : -1;
+            } else if (available >= FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH) {
+                length = FrameFormat.frameLength(window, at, segment.header().nonce(), offset);
+                entryCount = BlockHeader.entryCount(window, at + FrameFormat.HEAD_LENGTH, nextHeight, nextSequence);
+            }
+            if (length < 0 || entryCount < 0) {
+                throw brokenOff(before, offset, nextHeight, nextSequence);
             }
             index.note(nextHeight, nextSequence, offset);
             nextHeight++;
@@ -169,36 +181,26 @@ final class FrameReader {
         }
     }
 
-    /** Checks a frame that {@link #find} could not use, and throws if it is damaged. */
-    private long checkedEntryCount(long before, long offset, long height, long sequence) throws IOException {
-        BlockHeader header = uncheckedHeaderAt(offset);
-        if (headAt(offset).height() != height || header.firstSequence() != sequence) {
-            throw brokenOff(before, offset, height, sequence);
+    /** The block header of a frame whose head was already read. Does not verify the checksum of a full frame's body. */
+    byte[] headerBytes(FrameFormat.Head head) throws IOException {
+        if (head.isShort()) {
+            return raw(head.offset(), head, new byte[head.frameLength()])
+                    .decode()
+                    .headerBytes();
         }
-        return header.entryCount();
+        need(head.offset(), FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH, "block");
+        int at = indexOf(head.offset()) + FrameFormat.HEAD_LENGTH;
+        return Arrays.copyOfRange(window, at, at + BlockHeader.LENGTH);
     }
 
-    private BlockHeader uncheckedHeaderAt(long offset) throws IOException {
-        need(offset, FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH, "block");
-        try {
-            return BlockHeader.parse(window, indexOf(offset) + FrameFormat.HEAD_LENGTH, BlockHeader.LENGTH);
-        } catch (MalformedException e) {
-            blockAt(offset);
-            throw new CorruptionException(segment.name(), offset, FrameFormat.HEAD_LENGTH, e.getMessage(), e);
+    /** The previous hash in the short frame at an offset, or null if there is no such frame. Verifies no checksum. */
+    @Nullable
+    Hash previousHashIfShort(long offset) throws IOException {
+        if (!isShort(offset)) {
+            return null;
         }
-    }
-
-    /** Whether the block at an offset, whose head was already read, has this hash as its previous hash. */
-    boolean headerFollows(long offset, byte[] previousHash) throws IOException {
-        need(offset, FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH, "block");
-        int at = indexOf(offset) + FrameFormat.HEAD_LENGTH + BlockHeader.PREVIOUS_HASH_OFFSET;
-        return Arrays.equals(window, at, at + Hash.LENGTH, previousHash, 0, Hash.LENGTH);
-    }
-
-    /** Writes the hash of the block at an offset, whose head was already read, to {@code target}. */
-    void hashHeader(long offset, byte[] target) throws IOException {
-        need(offset, FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH, "block");
-        MerkleTree.leafHash(window, indexOf(offset) + FrameFormat.HEAD_LENGTH, BlockHeader.LENGTH, target, 0);
+        need(offset, ShortFrameFormat.HEAD_LENGTH, "block head");
+        return ShortFrameFormat.previousHash(window, indexOf(offset));
     }
 
     /** Reports two frames that do not fit together. Reading both completely shows which one is damaged. */
@@ -226,13 +228,13 @@ final class FrameReader {
         }
         long floor = Math.max(SegmentFormat.HEADER_LENGTH, end - FrameFormat.LENGTH_MAX);
         long nonce = segment.header().nonce();
-        byte[] bytes = new byte[SMALL_WINDOW + FrameFormat.HEAD_LENGTH];
-        for (long high = end - FrameFormat.HEAD_LENGTH; high >= floor; ) {
+        byte[] bytes = new byte[SMALL_WINDOW + HeadSearch.PROBE_LENGTH];
+        for (long high = end - 8; high >= floor; ) {
             // All offsets here are multiples of 8, so no possible head is skipped.
             long low = Math.max(floor, high - SMALL_WINDOW + 8);
-            int length = segment.read(low, bytes, 0, (int) (high - low) + FrameFormat.HEAD_LENGTH);
+            int length = segment.read(low, bytes, 0, (int) (high - low) + HeadSearch.PROBE_LENGTH);
             for (int at = (int) (high - low); at >= 0; at -= 8) {
-                if (at + FrameFormat.HEAD_LENGTH <= length && FrameFormat.isHead(bytes, at, nonce, low + at)) {
+                if (HeadSearch.isHead(bytes, at, length - at, nonce, low + at)) {
                     boolean endsHere = low + at + headAt(low + at).frameLength() == end;
                     return endsHere ? blockAt(low + at) : null;
                 }

@@ -10,6 +10,9 @@ import java.io.IOException;
  * <p>Threading: one thread.
  */
 final class HeadSearch {
+    /** The most bytes that are needed to recognize a head. A short frame has one checksum for all its bytes. */
+    static final int PROBE_LENGTH = ShortFrameFormat.LENGTH_MAX;
+
     private static final int WINDOW = 1 << 20;
 
     private final Bytes segment;
@@ -39,10 +42,7 @@ final class HeadSearch {
      */
     static HeadSearch frames(Bytes segment, long nonce, long from) {
         return new HeadSearch(
-                segment,
-                from,
-                (bytes, at, available, offset) ->
-                        available >= FrameFormat.HEAD_LENGTH && FrameFormat.isHead(bytes, at, nonce, offset));
+                segment, from, (bytes, at, available, offset) -> isHead(bytes, at, available, nonce, offset));
     }
 
     /** Like {@link #frames}, but also finds the seal of the segment. */
@@ -50,8 +50,7 @@ final class HeadSearch {
         return new HeadSearch(
                 segment,
                 from,
-                (bytes, at, available, offset) -> (available >= FrameFormat.HEAD_LENGTH
-                                && FrameFormat.isHead(bytes, at, nonce, offset))
+                (bytes, at, available, offset) -> isHead(bytes, at, available, nonce, offset)
                         || (available >= SegmentFormat.SEAL_LENGTH && SegmentFormat.isSeal(bytes, at, nonce, offset)));
     }
 
@@ -61,13 +60,20 @@ final class HeadSearch {
                 segment,
                 from,
                 (bytes, at, available, offset) ->
-                        available >= FrameFormat.HEAD_LENGTH && FrameFormat.isHeadOfAnySegment(bytes, at, offset));
+                        (available >= FrameFormat.HEAD_LENGTH && FrameFormat.isHeadOfAnySegment(bytes, at, offset))
+                                || ShortFrameFormat.isFrameOfAnySegment(bytes, at, available, offset));
+    }
+
+    /** Whether the {@code available} bytes at {@code at} begin with an undamaged head of a full or short frame. */
+    static boolean isHead(byte[] bytes, int at, int available, long nonce, long offset) {
+        return (available >= FrameFormat.HEAD_LENGTH && FrameFormat.isHead(bytes, at, nonce, offset))
+                || ShortFrameFormat.isFrame(bytes, at, available, nonce, offset);
     }
 
     /** Returns the offset of the next match, or -1 if there is none. */
     long next() throws IOException {
         for (; ; next += 8) {
-            if (next + FrameFormat.HEAD_LENGTH > windowStart + windowLength && !atEnd) {
+            if (next + PROBE_LENGTH > windowStart + windowLength && !atEnd) {
                 windowStart = next;
                 windowLength = segment.read(next, window, 0, WINDOW);
                 atEnd = windowLength < WINDOW;

@@ -10,7 +10,6 @@ import io.blockdb.base.Position;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.proof.BlockHeader;
-import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -58,6 +57,9 @@ public final class Ledger implements AutoCloseable {
 
     private final LastSegment last;
     private final DiskRoom room;
+
+    /** The offset in the last segment from which a frame is worth adding to its index. Used by the committer. */
+    private long nextIndexed;
 
     private Ledger(
             Environment environment,
@@ -124,7 +126,7 @@ public final class Ledger implements AutoCloseable {
         List<String> notes = new ArrayList<>(found.notes());
         LedgerTree tree = options.readOnly()
                 ? null
-                : LedgerTree.open(fileSystem, directory, false, pool, end, found.clean(), notes);
+                : LedgerTree.open(fileSystem, directory, false, pool, end, found.checkedFrom(), found.clean(), notes);
         return new Ledger(environment, directory, options, found, pool, tree, notes, writer);
     }
 
@@ -146,7 +148,14 @@ public final class Ledger implements AutoCloseable {
                 known = tree;
                 if (known == null) {
                     known = LedgerTree.open(
-                            environment.fileSystem(), directory, true, pool, head, clean, new ArrayList<>());
+                            environment.fileSystem(),
+                            directory,
+                            true,
+                            pool,
+                            head,
+                            Long.MAX_VALUE,
+                            clean,
+                            new ArrayList<>());
                     tree = known;
                 }
             }
@@ -236,10 +245,16 @@ public final class Ledger implements AutoCloseable {
         if (room.allowed() < needed) {
             room.check(needed, tree().spaceWanted());
         }
-        int length = encoder.encode(header, entries);
         try {
-            SegmentWriter segment = segmentFor(before, length);
-            return appendEncoded(segment == null ? beginSegment(before, header) : segment, header, position);
+            if (current != null && position.equals(Position.NONE)) {
+                ByteWriter frame = encoder.encodeShort(current, header, entries, last.syncedBlocks());
+                if (frame != null && fits(current, frame.size())) {
+                    return appendFrame(current, frame, header, position);
+                }
+            }
+            SegmentWriter segment = segmentFor(before, header, encoder.encode(header, entries));
+            ByteWriter frame = encoder.placed(segment.header().nonce(), segment.end(), last.syncedBlocks(), position);
+            return appendFrame(segment, frame, header, position);
         } catch (DiskFullException | NotBegunException e) {
             room.lookAgain();
             throw e;
@@ -249,12 +264,15 @@ public final class Ledger implements AutoCloseable {
         }
     }
 
-    private Appended appendEncoded(SegmentWriter segment, BlockHeader header, Position position) throws IOException {
+    private Appended appendFrame(SegmentWriter segment, ByteWriter frame, BlockHeader header, Position position)
+            throws IOException {
         BlockPlace place = segment.next();
-        ByteWriter frame = encoder.placed(segment.header().nonce(), place.offset(), last.syncedBlocks(), position);
         room.take(segment.append(frame, lengthMax(segment)) + TreeNodes.BYTES_PER_LEAF);
-        pool.index(place.segment()).note(header.height(), header.firstSequence(), place.offset());
-        Hash hash = MerkleTree.leafHash(frame.array(), FrameFormat.HEAD_LENGTH, BlockHeader.LENGTH);
+        if (place.offset() >= nextIndexed) {
+            pool.index(place.segment()).note(header.height(), header.firstSequence(), place.offset());
+            nextIndexed = place.offset() + FrameIndex.INTERVAL;
+        }
+        Hash hash = header.hash();
         tree().append(hash);
         head = new LedgerPoint(
                 header.height() + 1,
@@ -271,21 +289,20 @@ public final class Ledger implements AutoCloseable {
         return Math.min(options.segmentSize(), segment.end() + segment.ahead() + room.allowed());
     }
 
-    /**
-     * Returns the last segment if a frame of this length fits into it. Otherwise seals it and returns null, and the
-     * caller must create a new one.
-     */
-    private @Nullable SegmentWriter segmentFor(LedgerPoint before, int length) throws IOException {
+    private boolean fits(SegmentWriter segment, int frameLength) {
+        return segment.end() + frameLength + SegmentFormat.SEAL_LENGTH <= options.segmentSize() || !segment.hasFrames();
+    }
+
+    /** Returns the last segment if a frame of this length fits into it. Otherwise seals it and begins a new one. */
+    private SegmentWriter segmentFor(LedgerPoint before, BlockHeader header, int frameLength) throws IOException {
         SegmentWriter current = last.writer();
-        if (current == null) {
-            return null;
+        if (current != null) {
+            if (fits(current, frameLength)) {
+                return current;
+            }
+            last.sealSegment(current, before);
         }
-        long end = current.end() + length + SegmentFormat.SEAL_LENGTH;
-        if (end <= options.segmentSize() || !current.hasFrames()) {
-            return current;
-        }
-        last.sealSegment(current, before);
-        return null;
+        return beginSegment(before, header);
     }
 
     /** The location of a value of the last appended block if it has its own frame, or null if it is a small value. */
@@ -313,6 +330,7 @@ public final class Ledger implements AutoCloseable {
     private SegmentWriter beginSegment(LedgerPoint before, BlockHeader header) throws IOException {
         SegmentWriter created =
                 SegmentWriter.create(environment, directory, pool.last() + 1, before, header.ledgerId());
+        nextIndexed = 0;
         last.begin(created);
         pool.begun(created.header());
         return created;

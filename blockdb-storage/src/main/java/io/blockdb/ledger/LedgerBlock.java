@@ -83,6 +83,12 @@ public final class LedgerBlock {
         if (header.height() != head.height()) {
             throw corrupt(file, head, "frame of height " + head.height() + " holds block " + header.height(), null);
         }
+        return of(file, segment, head, frame, header);
+    }
+
+    /** Reads the entries of a frame whose checksums and block header were checked. */
+    static LedgerBlock of(String file, long segment, FrameFormat.Head head, byte[] frame, BlockHeader header)
+            throws IOException {
         int table = FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH;
         int leaves = table + 4 * head.valueCount();
         int[] leafOffsets = walkLeaves(file, head, frame, leaves, header.entryCount());
@@ -279,7 +285,7 @@ public final class LedgerBlock {
         return Arrays.copyOfRange(frame, leafOffsets[index], leafOffsets[index + 1]);
     }
 
-    /** The array with the whole frame, to which the results of {@link #leaf} refer. It must not be modified. */
+    /** The array with the full frame, to which the results of {@link #leaf} refer. It must not be modified. */
     public byte[] array() {
         return frame;
     }

@@ -312,7 +312,13 @@ public final class LedgerMend {
             made = nonce == null
                     ? null
                     : new SegmentFormat.Header(
-                            plan.number(), nonce, begin.blocks(), begin.entries(), begin.lastHash(), ledgerId);
+                            SegmentFormat.VERSION,
+                            plan.number(),
+                            nonce,
+                            begin.blocks(),
+                            begin.entries(),
+                            begin.lastHash(),
+                            ledgerId);
         }
         if (made != null) {
             plan.header(made);

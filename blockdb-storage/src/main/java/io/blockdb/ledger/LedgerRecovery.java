@@ -69,6 +69,7 @@ final class LedgerRecovery {
      *
      * @param end the point after the last block, null if there is no block
      * @param durableBlocks number of blocks known to be synced
+     * @param checkedFrom the height from which recovery has hashed all blocks and checked their chain
      * @param lastSegment number of the last segment, 0 if there is none
      * @param sealed whether the last segment is sealed
      * @param clean whether the ledger ends where the last clean close recorded it
@@ -80,6 +81,7 @@ final class LedgerRecovery {
     record Found(
             @Nullable LedgerPoint end,
             long durableBlocks,
+            long checkedFrom,
             long lastSegment,
             boolean sealed,
             boolean clean,
@@ -154,7 +156,7 @@ final class LedgerRecovery {
     }
 
     private Found unborn() {
-        return new Found(null, 0, 0, false, false, null, unfinished, notes);
+        return new Found(null, 0, 0, 0, false, false, null, unfinished, notes);
     }
 
     private void listSegments() throws IOException {
@@ -221,7 +223,7 @@ final class LedgerRecovery {
             repair.remove(path, true);
         }
         last--;
-        return new Found(end, blocks, last, last > 0, false, null, unfinished, notes);
+        return new Found(end, blocks, blocks, last, last > 0, false, null, unfinished, notes);
     }
 
     private boolean holdsFrames(Path path) throws IOException {
@@ -266,7 +268,8 @@ final class LedgerRecovery {
                     && recorded != null
                     && recorded.blocks() == scan.end().blocks();
             long synced = readOnly ? scan.durableBlocks() : scan.end().blocks();
-            return new Found(scan.end(), synced, last, scan.sealOffset() >= 0, clean, null, unfinished, notes);
+            return new Found(
+                    scan.end(), synced, start.blocks(), last, scan.sealOffset() >= 0, clean, null, unfinished, notes);
         }
     }
 
@@ -384,13 +387,22 @@ final class LedgerRecovery {
                 LedgerPoint end = new TailScan(segment, beginOf(segment), 0)
                         .readablePrefix()
                         .end();
-                return new Found(end.isGenesis() ? null : end, end.blocks(), number, true, false, damage, null, notes);
+                return new Found(
+                        end.isGenesis() ? null : end,
+                        end.blocks(),
+                        end.blocks(),
+                        number,
+                        true,
+                        false,
+                        damage,
+                        null,
+                        notes);
             } catch (CorruptionException e) {
                 if (e != damage) {
                     damage.addSuppressed(e);
                 }
             }
         }
-        return new Found(null, 0, 0, false, false, damage, null, notes);
+        return new Found(null, 0, 0, 0, false, false, damage, null, notes);
     }
 }

@@ -117,6 +117,7 @@ public final class LedgerTree implements Closeable {
      *
      * @param ledgerDirectory the tree's directory is next to it
      * @param end the ledger's head, null if there is no block
+     * @param checkedFrom the height from which the caller has just checked the chain
      * @param clean whether the ledger was closed properly, so that the tree was recorded at or near its end
      * @param notes receives what was found and done
      */
@@ -126,13 +127,14 @@ public final class LedgerTree implements Closeable {
             boolean readOnly,
             SegmentPool pool,
             @Nullable LedgerPoint end,
+            long checkedFrom,
             boolean clean,
             List<String> notes) {
         Path directory = ledgerDirectory.resolveSibling(TreeFormat.DIRECTORY);
         LedgerTree tree = new LedgerTree(fileSystem, directory, readOnly, pool);
         TreeOpening opening = new TreeOpening(fileSystem, directory, readOnly, pool, end, tree.nodes, () -> false);
         try {
-            tree.recorded = opening.run();
+            tree.recorded = opening.checkedFrom(checkedFrom).run();
             tree.followed(end, opening.room());
             notes.addAll(opening.notes());
             if (end != null && !readOnly && tree.isWorthRecording(end)) {

@@ -12,15 +12,13 @@ import java.io.IOException;
  */
 public final class RawBlock {
     private final String file;
-    private final long segment;
-    private final LedgerId ledgerId;
+    private final SegmentFormat.Header segment;
     private final FrameFormat.Head head;
     private final byte[] frame;
 
     RawBlock(String file, SegmentFormat.Header header, FrameFormat.Head head, byte[] frame) {
         this.file = file;
-        this.segment = header.fileNumber();
-        this.ledgerId = header.ledgerId();
+        this.segment = header;
         this.head = head;
         this.frame = frame;
     }
@@ -52,7 +50,7 @@ public final class RawBlock {
 
     /** Id of the ledger to which the segment belongs. */
     LedgerId ledgerId() {
-        return ledgerId;
+        return segment.ledgerId();
     }
 
     /**
@@ -61,6 +59,8 @@ public final class RawBlock {
      * @throws CorruptionException if it is damaged
      */
     public LedgerBlock decode() throws IOException {
-        return LedgerBlock.decode(file, segment, head, frame);
+        return head.isShort()
+                ? ShortFrameFormat.expand(file, segment, head, frame)
+                : LedgerBlock.decode(file, segment.fileNumber(), head, frame);
     }
 }

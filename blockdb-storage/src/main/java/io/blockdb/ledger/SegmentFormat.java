@@ -25,7 +25,7 @@ import java.util.zip.CRC32C;
  * header, 96 bytes                                      seal, 88 bytes
  *   0  8  magic "BLOCKDBL"                                0  4  magic "BDBS"
  *   8  4  CRC32C of bytes 12 to 95                        4  4  CRC32C of bytes 8 to 87
- *  12  4  format version, 1                               8  8  nonce of the segment
+ *  12  4  format version, 2                               8  8  nonce of the segment
  *  16  8  file number                                    16  8  own offset in the segment
  *  24  8  nonce                                          24  8  blocks in this segment
  *  32  8  height of the first block                      32  8  entries in this segment
@@ -46,7 +46,7 @@ import java.util.zip.CRC32C;
  * created. So only the last segment can end in a torn write, and every segment with a successor, even an empty file,
  * ends with its seal.
  *
- * <p>History: version 1, BlockDB 0.1.
+ * <p>History: version 1, BlockDB 0.1. Version 2 may also have short frames ({@link ShortFrameFormat}).
  */
 final class SegmentFormat {
     /** Stored on disk, never change. */
@@ -55,7 +55,8 @@ final class SegmentFormat {
     /** Stored on disk, never change. */
     static final int SEAL_MAGIC = 0x42444253;
 
-    static final int VERSION = 1;
+    static final int VERSION = 2;
+    static final int VERSION_WITH_SHORT_FRAMES = 2;
     static final int HEADER_LENGTH = 96;
     static final int SEAL_LENGTH = 88;
 
@@ -66,7 +67,13 @@ final class SegmentFormat {
 
     /** The header of a segment. */
     record Header(
-            long fileNumber, long nonce, long firstHeight, long firstSequence, Hash previousHash, LedgerId ledgerId) {
+            int version,
+            long fileNumber,
+            long nonce,
+            long firstHeight,
+            long firstSequence,
+            Hash previousHash,
+            LedgerId ledgerId) {
 
         /** Whether a segment with this header can begin at a point. */
         boolean follows(LedgerPoint point) {
@@ -115,7 +122,7 @@ final class SegmentFormat {
 
     static byte[] encode(Header header) {
         ByteWriter out = new ByteWriter(HEADER_LENGTH);
-        out.i64(MAGIC).i32(0).i32(VERSION).i64(header.fileNumber).i64(header.nonce);
+        out.i64(MAGIC).i32(0).i32(header.version).i64(header.fileNumber).i64(header.nonce);
         out.i64(header.firstHeight).i64(header.firstSequence).bytes(header.previousHash.toBytes());
         out.bytes(header.ledgerId.toBytes());
         out.setI32(8, crc(out.array(), 12, HEADER_LENGTH - 12));
@@ -149,10 +156,11 @@ final class SegmentFormat {
         }
         check(file, 0, HEADER_LENGTH, "segment header", getInt(bytes, 8), crc(bytes, 12, HEADER_LENGTH - 12));
         int version = getInt(bytes, 12);
-        if (version != VERSION) {
+        if (version < 1 || version > VERSION) {
             throw UnsupportedFormatException.version(file, version, 1, VERSION);
         }
         Header header = new Header(
+                version,
                 getLong(bytes, 16),
                 getLong(bytes, 24),
                 getLong(bytes, 32),

@@ -94,7 +94,13 @@ final class SegmentWriter implements Closeable {
         byte[] nonce = new byte[8];
         environment.randomness().fill(nonce);
         SegmentFormat.Header header = new SegmentFormat.Header(
-                number, ByteBuffer.wrap(nonce).getLong(), point.blocks(), point.entries(), point.lastHash(), id);
+                SegmentFormat.VERSION,
+                number,
+                ByteBuffer.wrap(nonce).getLong(),
+                point.blocks(),
+                point.entries(),
+                point.lastHash(),
+                id);
         FileSystem fileSystem = environment.fileSystem();
         Path path = directory.resolve(SegmentFormat.fileName(number));
         WritableFile file = createFile(fileSystem, path);

@@ -3,7 +3,8 @@ package io.blockdb.ledger;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,7 @@ final class TailScan {
      *
      * @param end the point after the last valid block
      * @param durableBlocks number of blocks known to be synced
-     * @param frames the valid frames from the start of the scan
+     * @param frames the last valid frames; at least those that are not known to be synced
      * @param sealOffset offset of the segment's seal, -1 if it has none
      * @param torn why the tail cannot be read; null if nothing is torn
      */
@@ -51,7 +52,7 @@ final class TailScan {
     private LedgerPoint point;
     private long durableBlocks;
     private long sealOffset = -1;
-    private final List<Frame> frames = new ArrayList<>();
+    private final Deque<Frame> frames = new ArrayDeque<>();
 
     /**
      * The point before the first block that has an invalid salted value and is not known to be synced; null if there is
@@ -104,7 +105,7 @@ final class TailScan {
         if (durableBlocks > point.blocks()) {
             throw damage(torn);
         }
-        return new Result(point, durableBlocks, frames, sealOffset, torn);
+        return new Result(point, durableBlocks, List.copyOf(frames), sealOffset, torn);
     }
 
     /**
@@ -154,6 +155,9 @@ final class TailScan {
         point = block.follow(before);
         frames.add(new Frame(block.header().height(), block.place().offset()));
         durableBlocks = Math.max(durableBlocks, block.durableBlocks());
+        while (!frames.isEmpty() && frames.getFirst().height() < durableBlocks) {
+            frames.removeFirst();
+        }
         if (before.blocks() >= durableBlocks && doubtfulFrom == null) {
             try {
                 block.checkValueFrames(true);

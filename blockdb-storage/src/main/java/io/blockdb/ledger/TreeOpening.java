@@ -50,6 +50,7 @@ final class TreeOpening {
     private boolean created;
 
     private long room;
+    private long checkedFrom = Long.MAX_VALUE;
 
     /**
      * @param end the ledger's head, null if there is no block
@@ -71,6 +72,12 @@ final class TreeOpening {
         this.end = end;
         this.nodes = nodes;
         this.cancelled = cancelled;
+    }
+
+    /** Sets the height from which the chain was just checked, so that its blocks need not be hashed again. */
+    TreeOpening checkedFrom(long height) {
+        checkedFrom = height;
+        return this;
     }
 
     /** Whether the directory was missing and was created. */
@@ -209,7 +216,7 @@ final class TreeOpening {
         Hash last = from.lastHash();
         try (HeaderWalk walk = new HeaderWalk(pool, from)) {
             for (int count = 1; walk.height() < head.blocks(); count++) {
-                last = Hash.of(walk.next());
+                last = Hash.of(walk.next(walk.height() >= checkedFrom && walk.height() + 1 < head.blocks()));
                 nodes.append(last);
                 if (count % BLOCKS_PER_LOOK == 0 && cancelled.getAsBoolean()) {
                     throw new CancellationException("building the ledger tree was cancelled");

@@ -2,6 +2,7 @@ package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
+import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -162,6 +163,12 @@ public record BlockHeader(
 
     /** The block's hash: the hash of a leaf of the ledger tree with this header as its data. */
     public Hash hash() {
-        return MerkleTree.leafHash(encode());
+        // The first byte stays zero: the prefix of a leaf. A single update of the digest is faster than two.
+        byte[] leaf = new byte[1 + LENGTH];
+        encode(leaf, 1);
+        MessageDigest digest = Sha256.digest();
+        digest.update(leaf);
+        Sha256.finish(digest, leaf, 0);
+        return Hash.of(leaf, 0, Hash.LENGTH);
     }
 }

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leaf data of an entry: one write of one key, in the form that the ledger hashes (LEDGER.md, section Entry). Only
- * this class knows the layout:
+ * The leaf data of an entry: one write of one key, in the form that the ledger hashes (LEDGER.md, section Entry). Its
+ * layout:
  *
  * <pre>
  *   0        1        2        3        4                 6                 8
@@ -355,6 +355,13 @@ public final class EntryLeaf {
         digest.update(salt);
         digest.update(value);
         return Sha256.finish(digest);
+    }
+
+    /** Writes the digest of a value without a salt to {@code target} at {@code targetOffset}; allocates nothing. */
+    public static void digest(byte[] value, int offset, int length, byte[] target, int targetOffset) {
+        MessageDigest digest = Sha256.digest();
+        digest.update(value, offset, length);
+        Sha256.finish(digest, target, targetOffset);
     }
 
     private int authorLength() {

@@ -200,7 +200,7 @@ class AnchorTamperTest {
         String note = new String(disk.content(ANCHOR), UTF_8);
         MemoryFileSystem changed = copy();
         changed.setContent(ANCHOR, note.replace("\n" + BLOCKS + "\n", "\n4\n").getBytes(UTF_8));
-        changed.corrupt(SEGMENT, offsets.get(6) + 150, 1);
+        changed.corrupt(SEGMENT, offsets.get(6) + 70, 1);
         VerifyReport report = verify(options(changed), VerifyScope.ALL);
         assertEquals(2, report.failures().size(), report::toString);
         assertEquals(6, first("ledger/0000000001.seg", report).height());

@@ -58,7 +58,7 @@ class DamagedLedgerTest {
 
     /** Changes a byte in the block that contains key {@code k<number>}. */
     private void damage(int number) throws IOException {
-        damage(number, 150);
+        damage(number, 70);
     }
 
     private void damage(int number, int offsetInFrame) throws IOException {

@@ -74,12 +74,11 @@ class ForgedLedgerTest {
 
     private static List<byte[]> frames(MemoryFileSystem files) throws IOException {
         List<byte[]> frames = new ArrayList<>();
-        byte[] content = files.content(SEGMENT);
+
         try (BlockDb db = BlockDb.open(ROOT, options(files, 3).withReadOnly(true));
                 LedgerCursor cursor = db.engine().blocksFrom(0)) {
             for (LedgerBlock block; (block = cursor.next()) != null; ) {
-                int at = (int) block.place().offset();
-                frames.add(Arrays.copyOfRange(content, at, at + block.frameLength()));
+                frames.add(block.array());
             }
         }
         return frames;
@@ -182,7 +181,8 @@ class ForgedLedgerTest {
 
     @Test
     void allDamageIsReportedAndTheRestIsGood() throws IOException {
-        MemoryFileSystem damaged = disk.crashClone(UnsyncedPolicy.DROP_NONE, new Random(1));
+        MemoryFileSystem damaged = of(frames);
+        BlockDb.open(ROOT, options(damaged, 5)).close();
         int offset = SEGMENT_HEADER;
         List<Long> expected = new ArrayList<>();
         for (int i = 0; i < BLOCKS; i++) {
@@ -199,6 +199,28 @@ class ForgedLedgerTest {
                 report.failures().stream().map(VerifyReport.Failure::height).toList(),
                 report::toString);
         assertEquals(BLOCKS - expected.size(), report.blocks());
+    }
+
+    /** A short frame has no digest that could contradict its value. The next block does. */
+    @Test
+    void valueInAShortFrameIsBoundByTheChain() throws IOException {
+        LedgerBlock block;
+        try (BlockDb db = BlockDb.open(ROOT, options(disk, 3))) {
+            db.checkpoint();
+            block = db.engine().ledger().blockAtHeight(4);
+        }
+        int at = (int) block.place().offset();
+        byte[] content = disk.content(SEGMENT);
+        content[at + 63 + "defaultkey4".length()] = 'V';
+        CRC32C crc = new CRC32C();
+        crc.update(content, at, 4);
+        crc.update(content, at + 8, block.frameLength() - 8);
+        ByteBuffer.wrap(content).putInt(at + 4, (int) crc.getValue() ^ (at / 8));
+        disk.setContent(SEGMENT, content);
+
+        VerifyReport report = verify(disk, VerifyScope.ALL);
+        assertFalse(report.valid());
+        assertTrue(report.toString().contains("block 5 does not follow"), report::toString);
     }
 
     // ---- Against what somebody remembers

@@ -89,7 +89,7 @@ class LedgerEntriesTest {
             db.put(bytes("b"), bytes("2"));
         }
         byte[] content = Files.readAllBytes(segment);
-        content[(int) start + 150] ^= 1;
+        content[(int) start + 70] ^= 1;
         Files.write(segment, content, StandardOpenOption.TRUNCATE_EXISTING);
         try (BlockDb db = BlockDb.open(directory, Options.defaults().withReadOnly(true));
                 LedgerEntries entries = behindTheFirstTwo(db, Long.MAX_VALUE)) {

@@ -95,7 +95,10 @@ class RepairTest {
 
     private void damage(int height, long length) throws IOException {
         long[] frame = frames.get(height);
-        files.corrupt(segment(frame[0]), frame[1] + 104 + random.nextInt((int) length - 112), 1 << random.nextInt(8));
+        int head = length > 216 ? 104 : 0; // Anything shorter is a short frame.
+
+        files.corrupt(
+                segment(frame[0]), frame[1] + head + random.nextInt((int) length - head - 8), 1 << random.nextInt(8));
     }
 
     private static Map<String, String> findings(String... names) {
@@ -300,17 +303,14 @@ class RepairTest {
         assertArrayEquals(other, files.content(segment(2)));
         // A copy that contains only the first block of the segment. Nothing of the other segment may remain after that
         // block.
-        long[] second = frames.stream()
-                .filter(frame -> frame[0] == 2)
-                .skip(1)
-                .findFirst()
-                .orElseThrow();
-        files.truncate(COPY.resolve("ledger").resolve(segment(2).getFileName()), second[1]);
+        long[] first =
+                frames.stream().filter(frame -> frame[0] == 2).findFirst().orElseThrow();
+        files.truncate(COPY.resolve("ledger").resolve(segment(2).getFileName()), first[1] + first[2]);
         files.truncate(COPY.resolve("ledger").resolve(segment(3).getFileName()), 0);
         repair(files, findings(name(2), name(3)), true);
         byte[] left = files.content(segment(2));
         if (!Arrays.equals(other, left)) {
-            assertEquals(second[1], left.length);
+            assertEquals(first[1] + first[2], left.length);
         }
     }
 
@@ -394,7 +394,7 @@ class RepairTest {
             MemoryFileSystem disk = files.processCrashClone();
             long[] frame = frames.get(height);
             long offset = frame[1] + random.nextInt((int) frame[2]);
-            disk.corrupt(segment(frame[0]), frame[1] + 104, 1);
+            disk.corrupt(segment(frame[0]), frame[1] + 64, 1);
             disk.corrupt(COPY.resolve("ledger").resolve(segment(frame[0]).getFileName()), offset, 1);
             RepairReport report = repair(disk, findings(name(frame[0])), true);
             assertFalse(report.repaired(), "block " + height + " at " + offset + ": " + report);

@@ -135,7 +135,7 @@ class SigningTest {
             db.checkpoint();
             long end = db.engine().head().place().offset();
             put(db, 0, 1);
-            disk.corrupt(Workload.ROOT.resolve("ledger/0000000001.seg"), end + 150, 4);
+            disk.corrupt(Workload.ROOT.resolve("ledger/0000000001.seg"), end + 70, 4);
             CorruptionException refused = assertThrows(CorruptionException.class, db::checkpoint);
             assertEquals("ledger/0000000001.seg", refused.file());
             assertEquals(1, db.newestCheckpoint().treeSize());

@@ -42,7 +42,8 @@ public final class Blocks {
                 head.smallStoredLength(),
                 head.smallRawLength(),
                 head.inlineValueLimit(),
-                head.valueAreaLength());
+                head.valueAreaLength(),
+                0);
         return LedgerBlock.decode("block", 1, honest, bytes);
     }
 }

@@ -22,7 +22,8 @@ class HeadSearchTest {
     }
 
     private void putHead(int at, long nonce, long statedOffset) {
-        FrameFormat.Head head = new FrameFormat.Head(statedOffset, 5, 3, Position.NONE, 0, false, 0, 60, 0, 0, 100, 0);
+        FrameFormat.Head head =
+                new FrameFormat.Head(statedOffset, 5, 3, Position.NONE, 0, false, 0, 60, 0, 0, 100, 0, 0);
         FrameFormat.encodeHead(head, nonce, segment, at);
     }
 

@@ -37,7 +37,7 @@ class LedgerCorruptionTest {
         fileSystem = LedgerFixture.newFileSystem();
     }
 
-    /** Three segments with values of every kind: small ones with and without LZ4, framed, salted, empty, erased. */
+    /** Three segments with values of every kind: small ones with and without LZ4, framed, salted, empty, erased. Some frames are short. */
     private void write() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 3000)) {
             while (ledger.survey().segments() < 3) {
@@ -51,6 +51,8 @@ class LedgerCorruptionTest {
                     entries.set(i, fixture.entry("dull" + i, 80, false, true));
                 }
                 fixture.append(ledger, entries);
+                fixture.appendShort(ledger);
+                fixture.appendShort(ledger);
             }
         }
     }
@@ -201,7 +203,7 @@ class LedgerCorruptionTest {
     @Test
     void aNewerSegmentIsLeftAlone() throws IOException {
         write();
-        change(LedgerFixture.segment(3), 15, 2, 8, 12, SegmentFormat.HEADER_LENGTH);
+        change(LedgerFixture.segment(3), 15, SegmentFormat.VERSION + 1, 8, 12, SegmentFormat.HEADER_LENGTH);
         expectTooNew();
     }
 

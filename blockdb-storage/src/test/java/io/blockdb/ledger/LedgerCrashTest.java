@@ -88,7 +88,7 @@ class LedgerCrashTest {
                 fixture.forgetLost(ledger);
                 acknowledged = Math.max(acknowledged, ledger.syncedBlocks());
                 for (int i = 0; i < shape.blocks(); i++) {
-                    fixture.append(ledger, 1);
+                    fixture.appendFullOrShort(ledger);
                     if ((i + 1) % shape.blocksPerSync() == 0) {
                         ledger.sync();
                     }
@@ -118,7 +118,7 @@ class LedgerCrashTest {
                 fixture.forgetLost(ledger);
                 fixture.check(ledger);
                 checkServedIsSafe(left);
-                fixture.append(ledger, 1);
+                fixture.appendFullOrShort(ledger);
                 ledger.sync();
                 checkServedIsSafe(left);
                 fixture.append(ledger, 3);

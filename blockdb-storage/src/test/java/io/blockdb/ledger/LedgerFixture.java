@@ -177,9 +177,35 @@ final class LedgerFixture {
 
     /** Appends a block and remembers it. */
     Ledger.Appended append(Ledger ledger, List<BlockEntry> entries) throws IOException {
-        Block block = block(entries);
+        return append(ledger, block(entries));
+    }
+
+    /** Appends a block without a consensus position, as an embedded database does. */
+    Ledger.Appended appendEmbedded(Ledger ledger, BlockEntry entry) throws IOException {
+        return append(ledger, new Block(block(List.of(entry)).header, List.of(entry), Position.NONE));
+    }
+
+    /** Appends a block that gets a short frame, unless it begins a segment. */
+    Ledger.Appended appendShort(Ledger ledger) throws IOException {
+        String key = "key" + random.nextInt(1000);
+        return appendEmbedded(
+                ledger,
+                random.nextInt(4) == 0
+                        ? delete(key)
+                        : entry(key, random.nextInt(INLINE_VALUE_LIMIT + 1), false, false));
+    }
+
+    void appendFullOrShort(Ledger ledger) throws IOException {
+        if (random.nextInt(3) == 0) {
+            appendShort(ledger);
+        } else {
+            append(ledger, 1);
+        }
+    }
+
+    private Ledger.Appended append(Ledger ledger, Block block) throws IOException {
         blocks.add(block);
-        Ledger.Appended appended = ledger.append(block.header, entries, block.position);
+        Ledger.Appended appended = ledger.append(block.header, block.entries, block.position);
         assertEquals(block.header.hash(), appended.hash());
         LedgerPoint head = ledger.head();
         assertNotNull(head);

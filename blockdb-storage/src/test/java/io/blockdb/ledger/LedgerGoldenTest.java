@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.BlockPlace;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
@@ -17,10 +18,14 @@ import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -131,7 +136,7 @@ class LedgerGoldenTest {
 
     /** A later LZ4 version may produce other bytes, so only the segment without compression must be identical. */
     @Test
-    void writesWhatVersionOneWrote() throws IOException {
+    void writesFullFramesAsVersionOneDid() throws IOException {
         MemoryFileSystem fileSystem = LedgerFixture.newFileSystem();
         try (Ledger ledger = open(fileSystem, LedgerFixture.options(2000))) {
             LedgerPoint point = Ledger.GENESIS;
@@ -149,7 +154,31 @@ class LedgerGoldenTest {
                 point = head;
             }
         }
-        assertArrayEquals(golden("0000000001.seg"), fileSystem.content(LedgerFixture.segment(1)));
+        byte[] expected = golden("0000000001.seg");
+        ByteBuffer.wrap(expected)
+                .putInt(12, 2)
+                .putInt(8, SegmentFormat.crc(expected, 12, SegmentFormat.HEADER_LENGTH - 12));
+        assertArrayEquals(expected, fileSystem.content(LedgerFixture.segment(1)));
+    }
+
+    /** An older release would take a short frame for a torn write. It refuses a segment of version 2 instead. */
+    @Test
+    void segmentOfVersionOneGetsNoShortFrames() throws IOException {
+        MemoryFileSystem fileSystem = goldenFiles();
+        BlockEntry entry = put("default", "later", new byte[10], EMPTY, 0);
+        Set<Long> continued = new HashSet<>();
+        try (Ledger ledger = open(fileSystem, LedgerFixture.options(4000))) {
+            for (int i = 0; i < 20; i++) {
+                BlockPlace place = ledger.append(
+                                header(Objects.requireNonNull(ledger.head()), entry), List.of(entry), Position.NONE)
+                        .place();
+                boolean isFirst = continued.add(place.segment());
+                byte marker = fileSystem.content(LedgerFixture.segment(place.segment()))[(int) place.offset()];
+                assertEquals(place.segment() == 4 && !isFirst, ShortFrameFormat.isMarker(marker), place.toString());
+            }
+        }
+        assertEquals(Set.of(3L, 4L), continued);
+        assertEquals(1, SegmentFormat.getInt(fileSystem.content(LedgerFixture.segment(3)), 12));
     }
 
     // ---- The golden ledger's content

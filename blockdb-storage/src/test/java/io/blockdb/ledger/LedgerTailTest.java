@@ -371,7 +371,7 @@ class LedgerTailTest extends LedgerTail {
         for (int at = 0; at < value.length; at += 5 * FrameFormat.HEAD_LENGTH) {
             long offset = head.place().offset() + valueAt + at;
             FrameFormat.Head made = new FrameFormat.Head(
-                    offset, 1 << 20, 1 << 20, Position.NONE, random.nextInt(), false, 0, 57, 0, 0, 100, 0);
+                    offset, 1 << 20, 1 << 20, Position.NONE, random.nextInt(), false, 0, 57, 0, 0, 100, 0, 0);
             FrameFormat.encodeHead(made, nonce, value, at);
         }
         return List.of(LedgerFixture.entry("imitation", value, new byte[0]));

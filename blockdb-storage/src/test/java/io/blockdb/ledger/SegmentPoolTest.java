@@ -97,7 +97,13 @@ class SegmentPoolTest {
     @Test
     void indexSeparatesFramesAddedInAnyOrder() {
         SegmentFormat.Header header = new SegmentFormat.Header(
-                1, 0, 100, 1000, io.blockdb.base.Hash.ZERO, io.blockdb.base.LedgerId.of(new byte[16]));
+                SegmentFormat.VERSION,
+                1,
+                0,
+                100,
+                1000,
+                io.blockdb.base.Hash.ZERO,
+                io.blockdb.base.LedgerId.of(new byte[16]));
         FrameIndex index = new FrameIndex(header);
         List<Integer> frames = new ArrayList<>();
         for (int i = 0; i < 500; i++) {

@@ -1,0 +1,235 @@
+package io.blockdb.ledger;
+
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.Position;
+import io.blockdb.proof.BlockHeader;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.MerkleTree;
+import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.zip.CRC32C;
+
+/**
+ * The short form of a frame, for a block with one small entry. It omits what the header of its segment says, and the two
+ * hashes that follow from the entry. Readers expand it to a full frame ({@link FrameFormat}), so nothing outside this
+ * package sees the difference.
+ *
+ * <pre>
+ *    0  1  0xb0 plus the kind of the entry
+ *    1  3  lengths of author, table and key, one byte each
+ *    4  4  CRC32C of all other bytes of the frame, XOR the low 32 bits of its offset in the segment divided by 8
+ *    8  6  the low 48 bits of the segment's nonce
+ *   14  1  length of the value
+ *   15  3  height, minus the first height of the segment
+ *   18  3  sequence, minus the first sequence of the segment
+ *   21  3  height minus durable_blocks
+ *   24  7  timestamp
+ *   31 32  hash of the previous block
+ *   63  .  author, table, key, value; zeros to a multiple of 8
+ * </pre>
+ *
+ * <p>A block gets a full frame if a number does not fit, if it has a consensus position, or if its entry has a salt, an
+ * expiry or a value frame. So does the first block of a segment, from which a repair learns the whole nonce.
+ *
+ * <p>A short frame needs no other frame to be read, so damage loses only the blocks that it hits.
+ *
+ * <p>History: only in segments of version 2.
+ */
+final class ShortFrameFormat {
+
+    static final int HEAD_LENGTH = 63;
+
+    private static final int ONE_BYTE_MAX = 0xff;
+    private static final int THREE_BYTES_MAX = 0xff_ffff;
+
+    static final int LENGTH_MAX = SegmentFormat.padded(HEAD_LENGTH + 4 * ONE_BYTE_MAX);
+
+    /** Stored on disk, never change. */
+    private static final int MARKER = 0xb0;
+
+    private static final int AUTHOR_LENGTH = 1;
+    private static final int TABLE_LENGTH = 2;
+    private static final int KEY_LENGTH = 3;
+    private static final int CHECKSUM = 4;
+    private static final int NONCE = 8;
+    private static final int VALUE_LENGTH = 14;
+    private static final int HEIGHT = 15;
+    private static final int SEQUENCE = 18;
+    private static final int UNSYNCED = 21;
+    private static final int TIMESTAMP = 24;
+    private static final int PREVIOUS_HASH = 31;
+
+    private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+
+    private ShortFrameFormat() {}
+
+    // ---- Writing
+
+    /** Whether a short frame in a segment can hold a block of this one entry, whose value has no frame of its own. */
+    static boolean holds(SegmentFormat.Header segment, BlockHeader block, BlockEntry entry, long durableBlocks) {
+        return segment.version() >= SegmentFormat.VERSION_WITH_SHORT_FRAMES
+                && block.height() > segment.firstHeight()
+                && block.firstSequence() - segment.firstSequence() <= THREE_BYTES_MAX
+                && block.height() - durableBlocks <= THREE_BYTES_MAX
+                && ShortLeaf.fits(entry.leaf())
+                && block.entriesRoot().matches(entry.leafHash(), 0)
+                && block.ledgerId().equals(segment.ledgerId());
+    }
+
+    /** Writes the frame of a block that it {@link #holds} to an empty writer. */
+    static void encode(
+            SegmentFormat.Header segment,
+            long offset,
+            BlockHeader block,
+            BlockEntry entry,
+            long durableBlocks,
+            ByteWriter out) {
+        byte[] leaf = entry.leaf();
+        byte[] value = entry.value().value();
+        int names = leaf.length - EntryLeaf.FIXED;
+        out.grow(SegmentFormat.padded(HEAD_LENGTH + names + value.length));
+        byte[] frame = out.array();
+        LONG.set(frame, out.size() - Long.BYTES, 0L);
+        INT.set(frame, 0, MARKER << 24 | ShortLeaf.shape(leaf));
+        put(frame, NONCE, 6, segment.nonce());
+        put(frame, VALUE_LENGTH, 1, value.length);
+        put(frame, HEIGHT, 3, block.height() - segment.firstHeight());
+        put(frame, SEQUENCE, 3, block.firstSequence() - segment.firstSequence());
+        put(frame, UNSYNCED, 3, block.height() - durableBlocks);
+        put(frame, TIMESTAMP, 7, block.timestamp());
+        block.previousHash().copyTo(frame, PREVIOUS_HASH);
+        System.arraycopy(leaf, ShortLeaf.NAMES, frame, HEAD_LENGTH, names);
+        System.arraycopy(value, 0, frame, HEAD_LENGTH + names, value.length);
+        out.setI32(CHECKSUM, checksum(frame, 0, offset));
+    }
+
+    /** Writes the low bytes of a number. Overwrites what follows them, so fields must be written in their order. */
+    private static void put(byte[] frame, int at, int bytes, long number) {
+        LONG.set(frame, at, number << (Long.SIZE - Byte.SIZE * bytes));
+    }
+
+    private static long get(byte[] frame, int at, int bytes) {
+        return (long) LONG.get(frame, at) >>> (Long.SIZE - Byte.SIZE * bytes);
+    }
+
+    private static int checksum(byte[] bytes, int at, long offset) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, at, CHECKSUM);
+        crc.update(bytes, at + NONCE, length(bytes, at) - NONCE);
+        return (int) (crc.getValue() ^ (offset / 8));
+    }
+
+    // ---- Reading
+
+    /** Whether a frame that begins with this byte is short. */
+    static boolean isMarker(byte first) {
+        int kind = (first & 0xff) - MARKER;
+        return kind == EntryLeaf.KIND_PUT || kind == EntryLeaf.KIND_DELETE;
+    }
+
+    /** Length of the frame whose head is at {@code at}. Checks nothing. */
+    static int length(byte[] bytes, int at) {
+        return SegmentFormat.padded(HEAD_LENGTH + namesLength(bytes, at) + (bytes[at + VALUE_LENGTH] & 0xff));
+    }
+
+    private static int namesLength(byte[] bytes, int at) {
+        return (bytes[at + AUTHOR_LENGTH] & 0xff) + (bytes[at + TABLE_LENGTH] & 0xff) + (bytes[at + KEY_LENGTH] & 0xff);
+    }
+
+    /** Whether the {@code available} bytes at {@code at} begin with an undamaged frame with this nonce and offset. */
+    static boolean isFrame(byte[] bytes, int at, int available, long nonce, long offset) {
+        return available >= HEAD_LENGTH
+                && hasNonce(bytes, at, nonce)
+                && isFrameOfAnySegment(bytes, at, available, offset);
+    }
+
+    /** Like {@link #isFrame}, but with any nonce. */
+    static boolean isFrameOfAnySegment(byte[] bytes, int at, int available, long offset) {
+        return available >= HEAD_LENGTH
+                && isMarker(bytes[at])
+                && available >= length(bytes, at)
+                && (int) INT.get(bytes, at + CHECKSUM) == checksum(bytes, at, offset);
+    }
+
+    static Hash previousHash(byte[] bytes, int at) {
+        return Hash.of(bytes, at + PREVIOUS_HASH, Hash.LENGTH);
+    }
+
+    private static boolean hasNonce(byte[] bytes, int at, long nonce) {
+        return get(bytes, at + NONCE, 6) == (nonce & 0xffff_ffff_ffffL);
+    }
+
+    /** Whether the head at {@code at} has the nonce of a segment, and this height and sequence. Verifies no checksum. */
+    static boolean continues(byte[] bytes, int at, SegmentFormat.Header segment, long height, long sequence) {
+        return hasNonce(bytes, at, segment.nonce())
+                && get(bytes, at + HEIGHT, 3) == height - segment.firstHeight()
+                && get(bytes, at + SEQUENCE, 3) == sequence - segment.firstSequence();
+    }
+
+    /**
+     * Checks the whole frame at {@code at}, which was read from {@code offset} of the segment.
+     *
+     * @return the head of its full frame, still without the checksum of the body
+     */
+    static FrameFormat.Head parseHead(String file, byte[] bytes, int at, SegmentFormat.Header segment, long offset)
+            throws CorruptionException {
+        int length = length(bytes, at);
+        SegmentFormat.check(
+                file, offset, length, "block", (int) INT.get(bytes, at + CHECKSUM), checksum(bytes, at, offset));
+        if (!hasNonce(bytes, at, segment.nonce())) {
+            throw new CorruptionException(file, offset, length, "this block belongs to another segment");
+        }
+        long height = segment.firstHeight() + get(bytes, at + HEIGHT, 3);
+        int valueLength = bytes[at + VALUE_LENGTH] & 0xff;
+        FrameFormat.Head head = new FrameFormat.Head(
+                offset,
+                height,
+                height - get(bytes, at + UNSYNCED, 3),
+                Position.NONE,
+                0,
+                false,
+                0,
+                EntryLeaf.FIXED + namesLength(bytes, at),
+                valueLength,
+                valueLength,
+                ONE_BYTE_MAX,
+                0,
+                length);
+        FrameFormat.checkLengths(file, head);
+        return head;
+    }
+
+    /** Reads the block of a frame that {@link #parseHead} has accepted. */
+    static LedgerBlock expand(String file, SegmentFormat.Header segment, FrameFormat.Head head, byte[] stored)
+            throws IOException {
+        byte[] full = new byte[head.valueAreaStart()];
+        int leaf = FrameFormat.HEAD_LENGTH + BlockHeader.LENGTH;
+        int names = namesLength(stored, 0);
+        System.arraycopy(stored, HEAD_LENGTH, full, leaf + ShortLeaf.NAMES, names);
+        System.arraycopy(stored, HEAD_LENGTH + names, full, leaf + head.leafLength(), head.smallRawLength());
+        ShortLeaf.complete(
+                full, leaf, head.leafLength(), (int) INT.get(stored, 0) ^ (MARKER << 24), head.smallRawLength());
+        BlockHeader block;
+        try {
+            block = new BlockHeader(
+                    1,
+                    head.height(),
+                    segment.firstSequence() + get(stored, SEQUENCE, 3),
+                    get(stored, TIMESTAMP, 7),
+                    segment.ledgerId(),
+                    previousHash(stored, 0),
+                    MerkleTree.leafHash(full, leaf, head.leafLength()));
+        } catch (IllegalArgumentException e) {
+            throw new CorruptionException(file, head.offset(), stored.length, "block header: " + e.getMessage(), e);
+        }
+        block.encode(full, FrameFormat.HEAD_LENGTH);
+        FrameFormat.encodeHead(
+                head, SegmentFormat.crc(full, FrameFormat.HEAD_LENGTH, head.bodyLength()), segment.nonce(), full, 0);
+        return LedgerBlock.of(file, segment.fileNumber(), head, full, block);
+    }
+}

@@ -38,6 +38,14 @@ public interface EntryCursor extends Closeable {
     /** Moves to the previous entry; requires {@link #valid}. Returns {@link #valid}. */
     boolean previous() throws IOException;
 
+    /**
+     * The innermost cursor that is at this entry; requires {@link #valid}. Reading the entry from it saves the calls
+     * through the cursors in between. Callers must not move it.
+     */
+    default EntryCursor source() {
+        return this;
+    }
+
     /** The array that holds the key, at {@link #keyOffset} for {@link #keyLength} bytes. */
     byte[] keyArray();
 

@@ -168,15 +168,12 @@ public final class MergingCursor implements EntryCursor {
         heap[at] = moved;
     }
 
-    /** Whether {@code a} comes before {@code b} in the current direction. */
-    private boolean isBefore(EntryCursor a, EntryCursor b) {
-        int order = Arrays.compareUnsigned(
-                a.keyArray(),
-                a.keyOffset(),
-                a.keyOffset() + a.keyLength(),
-                b.keyArray(),
-                b.keyOffset(),
-                b.keyOffset() + b.keyLength());
+    /** Whether one child comes before another in the current direction. */
+    private boolean isBefore(EntryCursor one, EntryCursor other) {
+        EntryCursor a = one.source();
+        EntryCursor b = other.source();
+        int order = KeyBytes.compare(
+                a.keyArray(), a.keyOffset(), a.keyLength(), b.keyArray(), b.keyOffset(), b.keyLength());
         if (order == 0) {
             order = Long.compare(b.sequence(), a.sequence());
         }
@@ -188,6 +185,11 @@ public final class MergingCursor implements EntryCursor {
             throw new IllegalStateException("the cursor is at no entry");
         }
         return heap[0];
+    }
+
+    @Override
+    public EntryCursor source() {
+        return current().source();
     }
 
     @Override

@@ -34,6 +34,12 @@ import org.jspecify.annotations.Nullable;
 public final class CompactionPicker {
     private static final int LAST_LEVEL = Version.LEVELS - 1;
 
+    /** A read pays for compacting this many bytes. It loses less time than that takes, but somebody waits for it. */
+    private static final int BYTES_PER_READ = 256;
+
+    /** A compaction also costs several syncs, however small it is. */
+    private static final int READS_MIN = 100_000;
+
     private final CompactionOptions options;
 
     /** Creates a picker with these options. */
@@ -98,7 +104,17 @@ public final class CompactionPicker {
 
     // ---- Level 0
 
-    private Compaction pickLevel0(Version version) {
+    /**
+     * After how many reads of a version it pays to compact level 0 before it is full, because each read searches all
+     * its files. 0 if it never does.
+     */
+    public static long readsWorthCompacting(Version version) {
+        int runs = version.level(0).size() + Math.min(1, version.level(1).size());
+        return runs < 2 ? 0 : Math.max(READS_MIN, (version.totalBytes(0) + version.totalBytes(1)) / BYTES_PER_READ);
+    }
+
+    /** A compaction of level 0, which must not be empty. */
+    public Compaction pickLevel0(Version version) {
         List<SstableInfo> oldestFirst = new ArrayList<>(version.level(0));
         Collections.reverse(oldestFirst);
         List<SstableInfo> movable = movable(version, oldestFirst);

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.EntryCursor;
+import io.blockdb.base.KeyBytes;
 import io.blockdb.base.TableName;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexValue;
@@ -36,7 +37,10 @@ public final class Cursor implements Closeable {
     /** Whether {@link #entries} is at the last entry before the current key, or invalid because there is none. */
     private boolean entriesBefore;
 
-    /** The current key, or null. The next two fields belong to its newest revision. */
+    /** Whether {@link #entries} is at the revision that this cursor shows. */
+    private boolean entriesAtKey;
+
+    /** The current key, or null; the next key may overwrite it. The next two fields belong to its newest revision. */
     private byte @Nullable [] key;
 
     private long sequence;
@@ -87,9 +91,39 @@ public final class Cursor implements Closeable {
         if (!started) {
             return first();
         }
+        boolean isAtKey = entriesAtKey;
         begin();
         byte[] current = key;
-        return current != null && settleForward(pass(current));
+        if (current == null) {
+            return false;
+        }
+        if (!isAtKey) {
+            return settleForward(pass(current));
+        }
+        boolean there = entries.next();
+        return (there && takeIfPlain(current)) || settleForward(passOlder(current, there));
+    }
+
+    /** The usual step of a scan: takes the current entry if it has another key than before, and that key is present. */
+    private boolean takeIfPlain(byte[] before) throws IOException {
+        EntryCursor entry = entries.source();
+        byte[] array = entry.keyArray();
+        int offset = entry.keyOffset();
+        int length = entry.keyLength();
+        long itsSequence = entry.sequence();
+        if (itsSequence >= view.entries()
+                || !range.endsBehind(array, offset, length)
+                || (length == before.length && KeyBytes.shared(array, offset, before, 0, length) == length)) {
+            return false;
+        }
+        IndexValue found = IndexValue.decode(entry.valueArray(), entry.valueOffset(), entry.valueLength());
+        if (view.hides(found)) {
+            return false;
+        }
+        byte[] taken = length == before.length ? before : new byte[length];
+        KeyBytes.copy(array, offset, taken, 0, length);
+        entriesAtKey = true;
+        return take(taken, itsSequence, found);
     }
 
     /** Moves to the previous key, or to the last key if the cursor is new. Returns {@link #valid}. */
@@ -108,12 +142,17 @@ public final class Cursor implements Closeable {
     private void begin() {
         checkOpen();
         started = true;
+        entriesAtKey = false;
         entriesBefore = false;
     }
 
     /** Moves the entries past all revisions of a key. */
     private boolean pass(byte[] passed) throws IOException {
-        boolean there = entries.valid() && isAt(passed) ? entries.next() : entries.seek(passed, -1);
+        return passOlder(passed, entries.valid() && isAt(passed) ? entries.next() : entries.seek(passed, -1));
+    }
+
+    private boolean passOlder(byte[] passed, boolean atEntry) throws IOException {
+        boolean there = atEntry;
         int steps = 0;
         while (there && isAt(passed)) {
             there = ++steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(passed, -1);
@@ -139,6 +178,7 @@ public final class Cursor implements Closeable {
                         IndexValue.decode(entries.valueArray(), entries.valueOffset(), entries.valueLength());
                 if (!view.hides(found)) {
                     endRun(candidate);
+                    entriesAtKey = true;
                     return take(candidate, entries.sequence(), found);
                 }
                 DeadRun passed = run(true);
@@ -294,7 +334,9 @@ public final class Cursor implements Closeable {
         if (current == null) {
             throw new IllegalStateException("the cursor is at no key");
         }
-        return current.clone();
+        byte[] copy = new byte[current.length];
+        KeyBytes.copy(current, 0, copy, 0, copy.length);
+        return copy;
     }
 
     /** Sequence of the key's newest entry. Requires {@link #valid}. */

@@ -200,6 +200,9 @@ public final class Version {
     /** The files of a level that may have a key in the range, inclusive, in the level's order. */
     public List<SstableInfo> overlapping(int level, byte[] from, byte[] to) {
         List<SstableInfo> files = levels.get(level);
+        if (files.isEmpty()) {
+            return files;
+        }
         if (level == 0) {
             return files.stream().filter(file -> file.overlaps(from, to)).toList();
         }

@@ -17,13 +17,11 @@ import org.jspecify.annotations.Nullable;
  * stored on disk. A page is also its own node in the lists of the {@link PageCache}, which saves an object on the way
  * to an entry.
  *
- * <p>Measured with a million entries of 100 bytes, all in the cache: a get takes 1.37 µs instead of 2.07, a seek and ten steps 4.6 to
- * 5.1 µs instead of 7.2.
- *
  * <p>Threading: immutable, except for the links, which belong to the cache.
  */
-final class Page {
+sealed class Page permits IndexPage {
     private static final int BYTES_PER_SAMPLE = 64;
+    private static final int COMPARED_TOGETHER = 40;
     /** Longer pages have no samples, because the offsets of their entries do not fit. */
     private static final int LENGTH_WITH_SAMPLES_MAX = 1 << 16;
 
@@ -32,7 +30,7 @@ final class Page {
      * Memory overhead in addition to the bytes and the samples: the object, two array headers, and a part of the
      * cache's table.
      */
-    private static final int OVERHEAD = 136;
+    private static final int OVERHEAD = 144;
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
@@ -61,6 +59,24 @@ final class Page {
     Page before = this;
 
     Page behind = this;
+
+    /** The array through which readers reach this page without a lookup, or null; and the place in it. */
+    @Nullable
+    Page @Nullable [] shortcuts;
+
+    int shortcut;
+
+    /** Creates a page with the content of another one. */
+    Page(Page content) {
+        this(
+                content.fileNumber,
+                content.offset,
+                content.bytes,
+                content.restartCount,
+                content.prefixLength,
+                content.allSampled,
+                content.samples);
+    }
 
     private Page(
             long fileNumber,
@@ -164,17 +180,34 @@ final class Page {
 
     /** The first sample whose word is not less than the given one, or {@link #sampleCount} if there is none. */
     int firstSampleAtOrAfter(long word) {
+        return countLess(samples, word);
+    }
+
+    /**
+     * Number of sorted words that are less than a word. The last ones are all compared, because the processor then
+     * fetches their cache lines together.
+     */
+    static int countLess(long[] words, long word) {
         int low = 0;
-        int high = samples.length;
-        while (low < high) {
+        int high = words.length;
+        while (high - low > COMPARED_TOGETHER) {
             int middle = (low + high) >>> 1;
-            if (samples[middle] < word) {
+            if (words[middle] < word) {
                 low = middle + 1;
             } else {
                 high = middle;
             }
         }
-        return low;
+        int count = low;
+        for (int i = low; i < high; i++) {
+            count -= lessMask(words[i], word);
+        }
+        return count;
+    }
+
+    /** -1 if a word is less than another, otherwise 0. Their lowest bits do not count. */
+    private static int lessMask(long word, long other) {
+        return (int) (((word >> 1) - (other >> 1)) >> (Long.SIZE - 1));
     }
 
     /** Memory use in bytes. */

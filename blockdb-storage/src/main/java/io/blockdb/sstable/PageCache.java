@@ -82,13 +82,29 @@ public final class PageCache {
         return page;
     }
 
+    /** The page at a place in an array of shortcuts, or null. It may be cached nevertheless. */
+    @Nullable
+    Page get(@Nullable Page[] shortcuts, int shortcut) {
+        // A race is harmless: the content of a page is final, and an evicted page stays valid.
+        Page page = shortcuts[shortcut];
+        if (page != null) {
+            if (!page.read) {
+                page.read = true;
+            }
+            hits.increment();
+        }
+        return page;
+    }
+
     /**
-     * Adds a page, if it fits and no other thread has added it. Returns the cached page, or the given one if it was not
-     * cached.
+     * Adds a page, if it fits and no other thread has added it. While it is cached, it is also at a place in an array of
+     * shortcuts, and no longer at an earlier such place.
+     *
+     * @return the cached page, or the given one if it was not cached
      */
-    Page put(Page page) {
+    Page put(Page page, @Nullable Page[] shortcuts, int shortcut) {
         int hash = hash(page.fileNumber, page.offset);
-        return segment(hash).put(page, hash);
+        return segment(hash).put(page, hash, shortcuts, shortcut);
     }
 
     /** Removes the pages of a file that nobody reads any more. */
@@ -168,14 +184,28 @@ public final class PageCache {
             return null;
         }
 
-        synchronized Page put(Page added, int hash) {
-            Page there = get(added.fileNumber, added.offset, hash);
-            if (there != null) {
-                return there;
-            }
+        synchronized Page put(Page added, int hash, @Nullable Page[] shortcuts, int shortcut) {
             if (added.memoryBytes() > capacity) {
                 return added;
             }
+            Page there = get(added.fileNumber, added.offset, hash);
+            Page page = there == null ? add(added, hash) : there;
+            removeShortcut(page);
+            page.shortcuts = shortcuts;
+            page.shortcut = shortcut;
+            shortcuts[shortcut] = page;
+            return page;
+        }
+
+        private static void removeShortcut(Page page) {
+            if (page.shortcuts != null) {
+                page.shortcuts[page.shortcut] = null;
+                page.shortcuts = null;
+            }
+        }
+
+        @GuardedBy("this")
+        private Page add(Page added, int hash) {
             while (bytes + added.memoryBytes() > capacity) {
                 makeRoom();
             }
@@ -243,6 +273,7 @@ public final class PageCache {
             } else {
                 previous.nextInChain = gone.nextInChain;
             }
+            removeShortcut(gone);
             bytes -= gone.memoryBytes();
             if (hand == gone) {
                 hand = gone.behind == gone ? null : gone.behind;

@@ -1,5 +1,6 @@
 package io.blockdb.sstable;
 
+import io.blockdb.base.KeyBytes;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -75,11 +76,6 @@ final class PageCursor {
         entryAt = -1;
     }
 
-    /** Whether the cursor is on the page of this frame. All pages of a cursor belong to the same SSTable. */
-    boolean isOn(FrameRef frame) {
-        return page.offset == frame.offset();
-    }
-
     boolean valid() {
         return entryAt >= 0;
     }
@@ -140,7 +136,7 @@ final class PageCursor {
             if (key.length < keyLength) {
                 key = Arrays.copyOf(key, keyLength + (keyLength >> 1));
             }
-            System.arraycopy(bytes, unsharedAt, key, shared, unshared);
+            KeyBytes.copy(bytes, unsharedAt, key, shared, unshared);
         }
     }
 
@@ -178,8 +174,8 @@ final class PageCursor {
         int prefixLength = page.prefixLength();
         if (prefixLength > 0) {
             decode(0);
-            int common = Arrays.mismatch(bytes, unsharedAt, unsharedAt + prefixLength, target, 0, length);
-            if (common >= 0 && common < prefixLength) {
+            int common = KeyBytes.shared(bytes, unsharedAt, target, 0, Math.min(prefixLength, length));
+            if (common < prefixLength) {
                 nextAt = 0;
                 // The target is less than all keys, unless its first different byte is greater.
                 return common == length || (target[common] & 0xff) < (bytes[unsharedAt + common] & 0xff);
@@ -249,8 +245,8 @@ final class PageCursor {
                 }
                 match = 0;
             }
-            int common = Arrays.mismatch(bytes, unsharedAt, valueAt, target, match, length);
-            if (common < 0) {
+            int common = KeyBytes.shared(bytes, unsharedAt, target, match, Math.min(unshared, length - match));
+            if (common == unshared && match + common == length) {
                 if (sequence() <= targetSequence) {
                     exact = true;
                     return true;
@@ -279,6 +275,17 @@ final class PageCursor {
         return new FrameRef(offset, length());
     }
 
+    /** As {@link #child}, for the entry at an offset of the page. */
+    FrameRef childAt(int offset) {
+        decode(offset);
+        return child();
+    }
+
+    /** Number of bytes that the entry takes from the key of the previous one. */
+    int shared() {
+        return shared;
+    }
+
     byte[] bytes() {
         return bytes;
     }
@@ -297,8 +304,16 @@ final class PageCursor {
     }
 
     long sequence() {
-        position = sequenceAt;
-        return number();
+        int length = unsharedAt - sequenceAt;
+        if (length > Long.BYTES) {
+            position = sequenceAt;
+            return number();
+        }
+        // Moves the groups of seven bits together: in pairs, in fours, and all eight.
+        long bits = (long) LONG_FROM_LOW.get(bytes, sequenceAt) & (-1L >>> (Long.SIZE - Byte.SIZE * length));
+        bits = (bits & 0x007f_007f_007f_007fL) | (bits & 0x7f00_7f00_7f00_7f00L) >>> 1;
+        bits = (bits & 0x0000_3fff_0000_3fffL) | (bits & 0x3fff_0000_3fff_0000L) >>> 2;
+        return (bits & 0x0fff_ffffL) | (bits >>> Integer.SIZE) << 28;
     }
 
     int valueAt() {

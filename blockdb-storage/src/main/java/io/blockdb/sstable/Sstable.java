@@ -18,6 +18,7 @@ import io.blockdb.io.UncachedFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,12 @@ import org.jspecify.annotations.Nullable;
  * page is cached.
  */
 public final class Sstable implements Closeable {
+    /** After this many sampled keys in a row have passed the filter, it is skipped until a key is missing. */
+    private static final int PASSES_BEFORE_SKIPPING = 32;
+
+    /** One key of this many is sampled, so that threads rarely write to shared memory. */
+    private static final int KEYS_PER_SAMPLE = 32;
+
     private final FileSystem fileSystem;
     private final Path path;
     private final MappedFile map;
@@ -38,6 +45,12 @@ public final class Sstable implements Closeable {
     private final SstableMetadata metadata;
     /** Kept in memory, because every read starts with it. */
     private final Page root;
+
+    /** The chunks of the filter that are cached. Only the cache changes this array. */
+    private final @Nullable Page[] filter;
+
+    /** Number of sampled keys in a row that have passed the filter. A race can only falsify this hint. */
+    private int passes;
 
     private Sstable(FileSystem fileSystem, Path path, long fileNumber, MappedFile map, PageCache cache)
             throws IOException {
@@ -49,8 +62,9 @@ public final class Sstable implements Closeable {
         this.metadata = SstableMetadata.read(map::get, name, fileNumber, map.size());
         this.frames = new FrameReader(
                 map::get, name, fileNumber, metadata.properties().offset());
-        this.root = Page.ofEntries(
-                fileNumber, metadata.root().offset(), frames.read(kind(metadata.height()), metadata.root()));
+        this.root =
+                page(kind(metadata.height()), metadata.root(), frames.read(kind(metadata.height()), metadata.root()));
+        this.filter = new Page[BloomFilter.chunks(metadata.filterBlocks())];
     }
 
     /**
@@ -115,16 +129,15 @@ public final class Sstable implements Closeable {
         if (maxSequence < metadata.summary().smallestSequence() || !mayContain(indexKey)) {
             return null;
         }
-        PageCursor cursor = new PageCursor(false);
-        cursor.reset(root);
         long sequence = clamp(maxSequence);
-        for (int height = metadata.height(); height > 0; height--) {
-            if (!cursor.seek(indexKey, indexKey.length, sequence)) {
-                return null;
-            }
-            cursor.reset(page(height - 1, cursor.child(), true));
+        Page page = root;
+        for (int height = metadata.height(); page instanceof IndexPage parent; height--) {
+            page = child(parent, height, parent.childFor(indexKey, indexKey.length, sequence), true);
         }
+        PageCursor cursor = new PageCursor(false);
+        cursor.reset(page);
         if (!cursor.seek(indexKey, indexKey.length, sequence) || !cursor.isExact()) {
+            countPasses(0);
             return null;
         }
         return new IndexHit(cursor.sequence(), cursor.bytes(), cursor.valueAt(), cursor.valueLength());
@@ -135,27 +148,43 @@ public final class Sstable implements Closeable {
      * the key's data page, without reading it.
      */
     public double shareBefore(byte[] indexKey) throws IOException {
-        PageCursor cursor = new PageCursor(false);
-        cursor.reset(root);
-        for (int height = metadata.height(); height > 0; height--) {
-            if (!cursor.seek(indexKey, indexKey.length, MAX_SEQUENCE)) {
-                return 1;
-            }
-            FrameRef child = cursor.child();
+        if (Arrays.compareUnsigned(indexKey, summary().largestKey()) > 0) {
+            return 1;
+        }
+        Page page = root;
+        for (int height = metadata.height(); page instanceof IndexPage parent; height--) {
+            int child = parent.childFor(indexKey, indexKey.length, MAX_SEQUENCE);
             if (height == 1) {
                 double pages = metadata.filterOffset() - HEADER_LENGTH;
-                return (child.offset() - HEADER_LENGTH) / pages;
+                return (parent.frameOf(child).offset() - HEADER_LENGTH) / pages;
             }
-            cursor.reset(page(height - 1, child, true));
+            page = child(parent, height, child, true);
         }
         return 0; // the root is the only data page
     }
 
     private boolean mayContain(byte[] indexKey) throws IOException {
+        if (passes >= PASSES_BEFORE_SKIPPING) {
+            return true;
+        }
         long hash = BloomFilter.hash(indexKey, 0, indexKey.length);
         int block = BloomFilter.block(hash, metadata.filterBlocks());
-        FrameRef chunk = metadata.filterChunk(block / FILTER_BLOCKS_PER_CHUNK);
-        return BloomFilter.mayContain(fetch(KIND_FILTER, chunk, true).bytes(), block, hash);
+        int chunk = block / FILTER_BLOCKS_PER_CHUNK;
+        Page page = cache.get(filter, chunk);
+        if (page == null) {
+            page = cache.put(fetch(KIND_FILTER, metadata.filterChunk(chunk)), filter, chunk);
+        }
+        boolean passed = BloomFilter.mayContain(page.bytes(), block, hash);
+        if (hash % KEYS_PER_SAMPLE == 0) {
+            countPasses(passed ? passes + 1 : 0);
+        }
+        return passed;
+    }
+
+    private void countPasses(int count) {
+        if (passes != count) {
+            passes = count;
+        }
     }
 
     /** Limits a sequence number to the highest valid one. Separators between keys rely on that. */
@@ -168,12 +197,12 @@ public final class Sstable implements Closeable {
      * add data pages to the page cache, where they would evict pages that are read more often.
      */
     public EntryCursor cursor() {
-        return new SstableCursor(this, false);
+        return new SstableCursor(this, null);
     }
 
     /** Creates a cursor over the entries of one table, with the user's keys, without the table's name. */
     public EntryCursor cursor(TableName table) {
-        return new TableCursor(new SstableCursor(this, true), table);
+        return new SstableCursor(this, table);
     }
 
     /**
@@ -209,23 +238,32 @@ public final class Sstable implements Closeable {
     }
 
     /**
-     * The page of a frame at this height above the data pages. If it was not cached, {@code keep} decides whether to
-     * cache it.
+     * A child of an index page.
+     *
+     * @param height height of the parent above the data pages
+     * @param keep whether to cache the child
      */
-    Page page(int height, FrameRef frame, boolean keep) throws IOException {
-        return fetch(kind(height), frame, keep);
-    }
-
-    private Page fetch(int kind, FrameRef frame, boolean keep) throws IOException {
-        Page cached = cache.get(fileNumber(), frame.offset());
+    Page child(IndexPage parent, int height, int child, boolean keep) throws IOException {
+        Page cached = cache.get(parent.children, child);
         if (cached != null) {
             return cached;
         }
-        byte[] raw = load(kind, frame);
-        Page page = kind == KIND_FILTER
-                ? Page.ofFilter(cache.numberOf(fileNumber()), frame.offset(), raw)
-                : Page.ofEntries(cache.numberOf(fileNumber()), frame.offset(), raw);
-        return keep ? cache.put(page) : page;
+        Page page = fetch(kind(height - 1), parent.frameOf(child));
+        return keep ? cache.put(page, parent.children, child) : page;
+    }
+
+    private Page fetch(int kind, FrameRef frame) throws IOException {
+        Page cached = cache.get(fileNumber(), frame.offset());
+        return cached != null ? cached : page(kind, frame, load(kind, frame));
+    }
+
+    private Page page(int kind, FrameRef frame, byte[] raw) {
+        long number = cache.numberOf(fileNumber());
+        if (kind == KIND_FILTER) {
+            return Page.ofFilter(number, frame.offset(), raw);
+        }
+        Page page = Page.ofEntries(number, frame.offset(), raw);
+        return kind == KIND_INDEX ? new IndexPage(page) : page;
     }
 
     /**

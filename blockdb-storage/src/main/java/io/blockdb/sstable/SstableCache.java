@@ -27,6 +27,7 @@ public final class SstableCache implements AutoCloseable {
     private final ConcurrentHashMap<Long, SharedSstable> tables = new ConcurrentHashMap<>();
     private final AtomicInteger open = new AtomicInteger();
     private final AtomicLong opened = new AtomicLong();
+    private final SharedSstable.Opener opener = this::open;
     private volatile boolean closed;
 
     /**
@@ -68,7 +69,7 @@ public final class SstableCache implements AutoCloseable {
             }
             boolean ready = false;
             try {
-                shared.ensureOpen(this::open, opened.get());
+                shared.ensureOpen(opener, opened.get());
                 ready = true;
                 return shared;
             } finally {

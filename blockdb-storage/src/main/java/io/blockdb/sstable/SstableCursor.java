@@ -1,32 +1,44 @@
 package io.blockdb.sstable;
 
 import io.blockdb.base.EntryCursor;
+import io.blockdb.base.TableName;
 import java.io.IOException;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor over a whole SSTable. It has a page cursor for each level; the one for data pages assembles keys. At the end
+ * A cursor over an SSTable, or over the entries of one table in it.
+ * It remembers the path from the root to its data page. At the end
  * of a page, it moves up to the first level with a next or previous page, and down again from there.
  *
  * <p>Threading: one thread at a time.
  */
 final class SstableCursor implements EntryCursor {
     private final Sstable table;
-    private final boolean keepPages;
-    /** By height: 0 is the data page. */
-    private final PageCursor[] levels;
 
-    private final PageCursor leaf;
+    /** The table whose keys this cursor shows without their prefix; null if it shows all index keys. */
+    private final @Nullable TableName only;
+
+    private final int prefixLength;
+    /** The index pages above the data page, the lowest first, and the child that the path takes in each. */
+    private final IndexPage[] parents;
+
+    private final int[] children;
+    private final PageCursor leaf = new PageCursor(true);
     private boolean valid;
 
-    SstableCursor(Sstable table, boolean keepPages) {
+    SstableCursor(Sstable table, @Nullable TableName only) {
         this.table = table;
-        this.keepPages = keepPages;
-        this.levels = new PageCursor[table.height() + 1];
-        for (int height = 0; height < levels.length; height++) {
-            levels[height] = new PageCursor(height == 0);
+        this.only = only;
+        this.prefixLength = only == null ? 0 : only.indexPrefixLength();
+        this.parents = new IndexPage[table.height()];
+        this.children = new int[table.height()];
+        Arrays.fill(children, -1);
+        if (table.root() instanceof IndexPage root) {
+            parents[parents.length - 1] = root;
+        } else {
+            leaf.reset(table.root());
         }
-        this.leaf = levels[0];
-        levels[table.height()].reset(table.root());
     }
 
     @Override
@@ -36,72 +48,76 @@ final class SstableCursor implements EntryCursor {
 
     @Override
     public boolean first() throws IOException {
-        valid = false;
-        levels[table.height()].first();
-        descend(table.height(), true);
-        valid = true;
-        return true;
+        return seek(new byte[0], Long.MAX_VALUE);
     }
 
     @Override
     public boolean last() throws IOException {
         valid = false;
-        levels[table.height()].last();
-        descend(table.height(), false);
-        valid = true;
-        return true;
+        return settle(only == null ? toEnd() : findBefore(only.indexKeyBehindAll(), Long.MAX_VALUE));
     }
 
     @Override
     public boolean seek(byte[] key, long sequence) throws IOException {
-        return seek(key, key.length, sequence);
-    }
-
-    /** Like {@link #seek(byte[], long)}, for {@code key[0, length)}. */
-    boolean seek(byte[] key, int length, long sequence) throws IOException {
         valid = false;
-        long clamped = Sstable.clamp(sequence);
-        for (int height = table.height(); height > 0; height--) {
-            if (!levels[height].seek(key, length, clamped)) {
-                return false;
-            }
-            load(height - 1);
-        }
-        // A target between the page's last entry and its separator is followed by the next page's first entry.
-        valid = leaf.seek(key, length, clamped) || nextPage();
-        return valid;
+        return settle(find(indexKey(key), sequence));
     }
 
     @Override
     public boolean seekBefore(byte[] key, long sequence) throws IOException {
-        return seekBefore(key, key.length, sequence);
-    }
-
-    /** Like {@link #seekBefore(byte[], long)}, for {@code key[0, length)}. */
-    boolean seekBefore(byte[] key, int length, long sequence) throws IOException {
-        return seek(key, length, sequence) ? previous() : last();
+        valid = false;
+        return settle(findBefore(indexKey(key), sequence));
     }
 
     @Override
     public boolean next() throws IOException {
         requireValid();
+        if (leaf.next()) {
+            return leaf.shared() >= prefixLength || settle(true);
+        }
         valid = false;
-        valid = leaf.next() || nextPage();
-        return valid;
+        return settle(nextPage());
     }
 
     @Override
     public boolean previous() throws IOException {
         requireValid();
         valid = false;
-        valid = leaf.previous() || previousPage();
+        return settle(leaf.previous() || previousPage());
+    }
+
+    private byte[] indexKey(byte[] key) {
+        return only == null ? key : only.indexKey(key);
+    }
+
+    private boolean settle(boolean atEntry) {
+        valid = atEntry && (only == null || only.isPrefixOf(leaf.key(), 0, leaf.keyLength()));
         return valid;
     }
 
+    private boolean find(byte[] indexKey, long sequence) throws IOException {
+        long clamped = Sstable.clamp(sequence);
+        for (int level = parents.length - 1; level >= 0; level--) {
+            enter(level, parents[level].childFor(indexKey, indexKey.length, clamped));
+        }
+        // A target between the page's last entry and its separator is followed by the next page's first entry.
+        return leaf.seek(indexKey, indexKey.length, clamped) || nextPage();
+    }
+
+    private boolean findBefore(byte[] indexKey, long sequence) throws IOException {
+        return find(indexKey, sequence) ? leaf.previous() || previousPage() : toEnd();
+    }
+
+    private boolean toEnd() throws IOException {
+        descend(parents.length, false);
+        return true;
+    }
+
     private boolean nextPage() throws IOException {
-        for (int height = 1; height < levels.length; height++) {
-            if (levels[height].next()) {
-                descend(height, true);
+        for (int level = 0; level < parents.length; level++) {
+            if (children[level] < parents[level].lastChild()) {
+                enter(level, children[level] + 1);
+                descend(level, true);
                 return true;
             }
         }
@@ -109,31 +125,40 @@ final class SstableCursor implements EntryCursor {
     }
 
     private boolean previousPage() throws IOException {
-        for (int height = 1; height < levels.length; height++) {
-            if (levels[height].previous()) {
-                descend(height, false);
+        for (int level = 0; level < parents.length; level++) {
+            if (children[level] > 0) {
+                enter(level, children[level] - 1);
+                descend(level, false);
                 return true;
             }
         }
         return false;
     }
 
-    private void descend(int from, boolean toFirst) throws IOException {
-        for (int height = from - 1; height >= 0; height--) {
-            load(height);
-            if (toFirst) {
-                levels[height].first();
-            } else {
-                levels[height].last();
-            }
+    /** Moves all levels below one to their first or last entry. */
+    private void descend(int below, boolean toFirst) throws IOException {
+        for (int level = below - 1; level >= 0; level--) {
+            enter(level, toFirst ? 0 : parents[level].lastChild());
+        }
+        if (toFirst) {
+            leaf.first();
+        } else {
+            leaf.last();
         }
     }
 
-    /** Moves a level to the page to which the level above points, if necessary. */
-    private void load(int height) throws IOException {
-        FrameRef frame = levels[height + 1].child();
-        if (!levels[height].isOn(frame)) {
-            levels[height].reset(table.page(height, frame, keepPages || height > 0));
+    /** Lets the path take a child of the index page at a level. */
+    private void enter(int level, int child) throws IOException {
+        if (children[level] == child) {
+            return;
+        }
+        Page page = table.child(parents[level], level + 1, child, only != null || level > 0);
+        children[level] = child;
+        if (page instanceof IndexPage parent) {
+            parents[level - 1] = parent;
+            children[level - 1] = -1;
+        } else {
+            leaf.reset(page);
         }
     }
 
@@ -150,12 +175,12 @@ final class SstableCursor implements EntryCursor {
 
     @Override
     public int keyOffset() {
-        return 0;
+        return prefixLength;
     }
 
     @Override
     public int keyLength() {
-        return leaf.keyLength();
+        return leaf.keyLength() - prefixLength;
     }
 
     @Override

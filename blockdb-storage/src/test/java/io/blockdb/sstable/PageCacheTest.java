@@ -1,5 +1,6 @@
 package io.blockdb.sstable;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -22,11 +23,11 @@ final class PageCacheTest {
         PageCache cache = new PageCache(100_000);
         Page page = page(1, 24, 100);
         assertNull(cache.get(1, 24));
-        assertSame(page, cache.put(page));
+        assertSame(page, put(cache, page));
         assertSame(page, cache.get(1, 24));
         assertNull(cache.get(2, 24));
         assertNull(cache.get(1, 25));
-        assertSame(page, cache.put(page(1, 24, 100)), "the page that is there stays");
+        assertSame(page, put(cache, page(1, 24, 100)), "the page that is there stays");
         assertEquals(1, cache.hits());
         assertEquals(3, cache.misses());
         assertEquals(100_000, cache.capacityBytes());
@@ -36,9 +37,9 @@ final class PageCacheTest {
     void staysWithinItsLimitAndKeepsPagesThatAreReadAgain() {
         int capacity = 100_000;
         PageCache cache = new PageCache(capacity);
-        cache.put(page(1, 0, 1000));
+        put(cache, page(1, 0, 1000));
         for (int i = 1; i < 5000; i++) {
-            cache.put(page(2, i, 900 + i % 200));
+            put(cache, page(2, i, 900 + i % 200));
             assertTrue(cache.bytes() <= capacity);
             assertNotNull(cache.get(1, 0), "the page read all the time was given up");
         }
@@ -51,7 +52,7 @@ final class PageCacheTest {
         PageCache cache = new PageCache(10_000);
         List<Page> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            all.add(cache.put(page(1, i, 500)));
+            all.add(put(cache, page(1, i, 500)));
         }
         for (Page page : all) {
             if (cache.get(1, page.offset) == null) {
@@ -66,10 +67,10 @@ final class PageCacheTest {
     void doesNotKeepTooLargePages() {
         PageCache cache = new PageCache(1000);
         Page large = page(1, 1, 1000);
-        assertSame(large, cache.put(large));
+        assertSame(large, put(cache, large));
         assertNull(cache.get(1, 1));
         Page none = page(1, 1, 0);
-        assertSame(none, new PageCache(0).put(none));
+        assertSame(none, put(new PageCache(0), none));
         assertEquals(0, cache.bytes());
     }
 
@@ -77,7 +78,7 @@ final class PageCacheTest {
     void forgetsAFile() {
         PageCache cache = new PageCache(64 << 20);
         for (int i = 0; i < 1000; i++) {
-            cache.put(page(1 + i % 3, i, 10));
+            put(cache, page(1 + i % 3, i, 10));
         }
         cache.evict(2);
         for (int i = 0; i < 1000; i++) {
@@ -115,6 +116,30 @@ final class PageCacheTest {
         }
     }
 
+    @Test
+    void onlyCachedPagesHaveAShortcut() {
+        PageCache cache = new PageCache(10_000);
+        Page[] shortcuts = new Page[100];
+        for (int i = 0; i < shortcuts.length; i++) {
+            cache.put(page(1, i, 500), shortcuts, i);
+        }
+        for (int i = 0; i < shortcuts.length; i++) {
+            assertSame(cache.get(1, i), cache.get(shortcuts, i));
+        }
+        assertNull(shortcuts[0]);
+
+        Page[] reopened = new Page[1];
+        assertSame(shortcuts[99], cache.put(page(1, 99, 500), reopened, 0));
+        assertNotNull(reopened[0]);
+        cache.evict(1);
+        assertArrayEquals(new Page[100], shortcuts);
+        assertNull(reopened[0]);
+    }
+
+    private static Page put(PageCache cache, Page page) {
+        return cache.put(page, new Page[1], 0);
+    }
+
     private static Page page(long fileNumber, long offset, int length) {
         return Page.ofFilter(fileNumber, offset, new byte[length]);
     }
@@ -128,7 +153,7 @@ final class PageCacheTest {
                 byte[] made = new byte[100 + random.nextInt(400)];
                 made[0] = (byte) file;
                 made[1] = (byte) offset;
-                page = cache.put(Page.ofFilter(file, offset, made));
+                page = put(cache, Page.ofFilter(file, offset, made));
             }
             assertEquals(file, page.bytes()[0]);
             assertEquals(offset, page.bytes()[1]);

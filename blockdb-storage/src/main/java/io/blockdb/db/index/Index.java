@@ -378,10 +378,17 @@ public final class Index implements AutoCloseable {
                 continue;
             }
             try {
+                countRead(tables);
                 return getFromTables(tables.version(), table.indexKey(key), maxSequence);
             } finally {
                 tables.release();
             }
+        }
+    }
+
+    private void countRead(LiveTables tables) {
+        if (tables.countRead()) {
+            wake();
         }
     }
 
@@ -486,6 +493,7 @@ public final class Index implements AutoCloseable {
             List<SharedSstable> opened = new ArrayList<>();
             boolean done = false;
             try {
+                countRead(now.tables());
                 EntryCursor cursor = cursor(table, now, opened);
                 done = true;
                 return cursor;

@@ -300,6 +300,9 @@ public final class IndexMaintenance {
 
     private boolean compactSome() throws IOException {
         Compaction compaction = picker.pick(version);
+        if (compaction == null && isReadOften(version)) {
+            compaction = picker.pickLevel0(version);
+        }
         if (compaction == null) {
             return false;
         }
@@ -308,6 +311,11 @@ public final class IndexMaintenance {
         }
         compact(compaction);
         return true;
+    }
+
+    private boolean isReadOften(Version of) {
+        LiveTables live = index.state().tables();
+        return live.version() == of && live.isReadOften();
     }
 
     /**
@@ -523,7 +531,7 @@ public final class IndexMaintenance {
 
     /** Bytes of a version's SSTables that wait to be compacted. Any thread. */
     public long compactionDebt(Version of) {
-        return picker.compactionDebt(of);
+        return Math.max(picker.compactionDebt(of), isReadOften(of) ? of.totalBytes(0) : 0);
     }
 
     public long compactions() {

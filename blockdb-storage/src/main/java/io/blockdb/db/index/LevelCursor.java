@@ -159,6 +159,11 @@ public final class LevelCursor implements EntryCursor {
     }
 
     @Override
+    public EntryCursor source() {
+        return open().source();
+    }
+
+    @Override
     public byte[] keyArray() {
         return open().keyArray();
     }

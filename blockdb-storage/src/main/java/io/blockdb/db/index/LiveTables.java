@@ -1,6 +1,7 @@
 package io.blockdb.db.index;
 
 import io.blockdb.base.ReaderCount;
+import io.blockdb.compaction.CompactionPicker;
 import io.blockdb.manifest.Version;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -16,13 +17,37 @@ public final class LiveTables {
     /** Whether {@link #whenUnused} was called. */
     private final AtomicBoolean letGo = new AtomicBoolean();
 
+    /** Reads until a compaction pays. Concurrent reads may be counted as one. Nobody writes it once it is 0. */
+    private long readsLeft;
+
+    private volatile boolean readOften;
+
     LiveTables(Version version, Runnable whenUnused) {
+        this.readsLeft = CompactionPicker.readsWorthCompacting(version);
         this.version = version;
         this.whenUnused = whenUnused;
     }
 
     public Version version() {
         return version;
+    }
+
+    /** Counts a get or a cursor. Returns whether {@link #isReadOften} has just become true. */
+    boolean countRead() {
+        long left = readsLeft;
+        if (left == 0) {
+            return false;
+        }
+        readsLeft = left - 1;
+        if (left == 1) {
+            readOften = true;
+        }
+        return left == 1;
+    }
+
+    /** Whether the version is read so often that level 0 should be compacted before it is full. */
+    boolean isReadOften() {
+        return readOften;
     }
 
     /** Registers a reader. Returns false if a newer version has replaced this one. */

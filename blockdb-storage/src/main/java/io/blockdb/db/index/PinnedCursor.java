@@ -62,12 +62,23 @@ final class PinnedCursor implements EntryCursor {
 
     @Override
     public boolean next() throws IOException {
-        return move(cursor::next);
+        // Without move, whose lambda would be an allocation for each entry of a scan.
+        try {
+            return cursor.next();
+        } catch (CorruptionException e) {
+            onDamage.accept(e);
+            throw e;
+        }
     }
 
     @Override
     public boolean previous() throws IOException {
         return move(cursor::previous);
+    }
+
+    @Override
+    public EntryCursor source() {
+        return cursor.source();
     }
 
     @Override

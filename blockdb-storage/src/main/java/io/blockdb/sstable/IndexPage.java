@@ -1,0 +1,90 @@
+package io.blockdb.sstable;
+
+import io.blockdb.base.KeyBytes;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An index page in memory. It numbers its children, finds most of them without reading its bytes, and refers directly to
+ * those that are in the {@link PageCache}.
+ *
+ * <p>Threading: as {@link Page}.
+ */
+final class IndexPage extends Page {
+
+    /** Memory for a child: its word, the offset of its entry, and a reference. */
+    private static final int CHILD_BYTES = 20;
+
+    /** The children that are cached. Only the cache changes this array. */
+    final @Nullable Page[] children;
+
+    /** What the separators share. The last one does not count, because at the end of a file it has a single byte. */
+    private final byte[] prefix;
+
+    /** The {@link #word} after the prefix, of each separator but the last. */
+    private final long[] words;
+
+    private final int[] entryOffsets;
+
+    IndexPage(Page content) {
+        super(content);
+        PageCursor cursor = new PageCursor(true);
+        cursor.reset(content);
+        int count = 0;
+        for (cursor.first(); cursor.valid(); cursor.next()) {
+            count++;
+        }
+        this.prefix = prefix(cursor);
+        this.children = new Page[count];
+        this.entryOffsets = new int[count];
+        this.words = new long[count - 1];
+        cursor.first();
+        for (int i = 0; i < words.length; i++) {
+            words[i] = word(cursor.key(), prefix.length, cursor.keyLength());
+            cursor.next();
+            entryOffsets[i + 1] = cursor.entryAt();
+        }
+    }
+
+    private static byte[] prefix(PageCursor cursor) {
+        cursor.first();
+        byte[] first = Arrays.copyOf(cursor.key(), cursor.keyLength());
+        cursor.last();
+        int length = cursor.previous() ? Math.min(first.length, cursor.keyLength()) : 0;
+        return Arrays.copyOf(first, KeyBytes.shared(first, 0, cursor.key(), 0, length));
+    }
+
+    int lastChild() {
+        return words.length;
+    }
+
+    /** The first child whose separator is at or after (target, sequence), or else the last child. */
+    int childFor(byte[] target, int length, long sequence) {
+        int order = KeyBytes.compare(target, 0, Math.min(length, prefix.length), prefix, 0, prefix.length);
+        if (order != 0) {
+            return order < 0 ? 0 : lastChild();
+        }
+        long word = word(target, prefix.length, length);
+        int child = countLess(words, word);
+        if (child == lastChild() || words[child] != word) {
+            return child;
+        }
+        PageCursor cursor = new PageCursor(false);
+        cursor.reset(this);
+        return cursor.seek(target, length, sequence)
+                ? Arrays.binarySearch(entryOffsets, cursor.entryAt())
+                : lastChild();
+    }
+
+    /** Where a child is in the file. */
+    FrameRef frameOf(int child) {
+        PageCursor cursor = new PageCursor(false);
+        cursor.reset(this);
+        return cursor.childAt(entryOffsets[child]);
+    }
+
+    @Override
+    long memoryBytes() {
+        return super.memoryBytes() + prefix.length + (long) children.length * CHILD_BYTES;
+    }
+}

@@ -8,6 +8,7 @@ import io.blockdb.ledger.StoredValue;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -228,18 +229,24 @@ public final class Batch {
             return this;
         }
         @Nullable BlockEntry[] entries = new BlockEntry[operations.size()];
-        for (int i = 0; i < entries.length; i++) {
-            boolean joined = i < entries.length - 1 || requestId != null;
-            try {
-                entries[i] = prepare(operations.get(i), salts.get(i), joined);
-            } catch (IllegalArgumentException e) {
-                throw entries.length == 1
-                        ? e
-                        : new IllegalArgumentException("operation " + i + ": " + e.getMessage(), e);
+        try (HashingAhead ahead = HashingAhead.start(entries.length, blockBytes, this::makeEntry)) {
+            for (int i = 0; i < entries.length; i++) {
+                entries[i] = ahead == null ? makeEntry(i) : ahead.entry(i);
             }
         }
         prepared = entries;
         return this;
+    }
+
+    private @Nullable BlockEntry makeEntry(int number) {
+        boolean joined = number < operations.size() - 1 || requestId != null;
+        try {
+            return prepare(operations.get(number), salts.get(number), joined);
+        } catch (IllegalArgumentException e) {
+            throw operations.size() == 1
+                    ? e
+                    : new IllegalArgumentException("operation " + number + ": " + e.getMessage(), e);
+        }
     }
 
     /** As {@link #prepare()}, and records the time it took. */
@@ -285,9 +292,12 @@ public final class Batch {
             byte[] salt,
             long expiresAt,
             boolean joined) {
-        byte[] leaf = EntryLeaf.encode(kind, author, table, key, value, salt, expiresAt, joined);
+        // A short frame has no digest. If its value changed between hashing and writing, the chain would break.
+        byte[] stable =
+                !joined && value.length <= BlockEntry.SHORT_VALUE_MAX ? Arrays.copyOf(value, value.length) : value;
+        byte[] leaf = EntryLeaf.encode(kind, author, table, key, stable, salt, expiresAt, joined);
         byte[] hash = new byte[Hash.LENGTH];
         MerkleTree.leafHash(leaf, 0, leaf.length, hash, 0);
-        return new BlockEntry(leaf, hash, new StoredValue(value, salt));
+        return new BlockEntry(leaf, hash, new StoredValue(stable, salt));
     }
 }

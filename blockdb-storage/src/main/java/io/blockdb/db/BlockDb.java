@@ -173,9 +173,8 @@ public final class BlockDb implements AutoCloseable {
     /** Puts a key. As {@link #write}. */
     public Commit put(TableName table, byte[] key, byte[] value) throws IOException {
         checkOpen();
-        List<Operation> put = List.of(new Operation.Put(table, key, value, 0));
-        transactions.awaitUnlocked(put);
-        return writes.write(put, "", null, List.of());
+        transactions.awaitUnlocked(List.of(new Operation.Put(table, key, value, 0)));
+        return writes.put(table, key, value);
     }
 
     /**

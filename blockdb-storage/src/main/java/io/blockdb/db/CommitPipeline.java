@@ -136,7 +136,7 @@ final class CommitPipeline {
      */
     Commit commit(Batch batch) throws IOException {
         Waiting waiting = new Waiting(batch, Thread.currentThread(), null, null, timings.now());
-        if (queue.isEmpty() && led.compareAndSet(false, true)) {
+        if (leadAlone()) {
             commitAlone(waiting);
         } else {
             join(waiting);
@@ -163,8 +163,22 @@ final class CommitPipeline {
         try {
             commitGroup(List.of(waiting));
         } finally {
-            led.set(false);
+            stopLeading();
         }
+    }
+
+    /** Whether nobody leads at the moment. */
+    boolean isIdle() {
+        return !led.get();
+    }
+
+    /** Makes the caller the leader, unless another thread leads or waits. It must then call {@link #stopLeading}. */
+    boolean leadAlone() {
+        return queue.isEmpty() && led.compareAndSet(false, true);
+    }
+
+    void stopLeading() {
+        led.set(false);
         wakeNext();
     }
 

@@ -192,20 +192,18 @@ public final class Engine {
      *     returns true
      */
     public Applied apply(Proposal proposal) throws IOException {
-        index.room().await();
-        commitLock.lock();
-        try {
-            return applyOrFail(proposal);
-        } finally {
-            commitLock.unlock();
-        }
+        return change(() -> applyLocked(proposal));
     }
 
-    private Applied applyOrFail(Proposal proposal) throws IOException {
-        checkWritable();
-        LedgerPoint before = ledger.head();
+    /** Runs a change as the committer. Blocks and fails as {@link #apply} does. */
+    <T> T change(LedgerChange<T> change) throws IOException {
+        index.room().await();
+        LedgerPoint before = null;
+        commitLock.lock();
         try {
-            return applyLocked(proposal);
+            before = ledger.head();
+            checkWritable();
+            return change.run();
         } catch (DiskFullException | ReadOnlyException e) {
             throw e;
         } catch (NotBegunException e) {
@@ -217,6 +215,8 @@ public final class Engine {
         } catch (RuntimeException | Error e) {
             fail(e);
             throw e;
+        } finally {
+            commitLock.unlock();
         }
     }
 

@@ -34,15 +34,20 @@ final class LocalReplication implements Replication {
             }
             engine.publishAll();
             return CompletableFuture.completedFuture(applied.outcomes());
-        } catch (ReadOnlyException | DiskFullException e) {
-            return CompletableFuture.failedFuture(e);
-        } catch (IOException e) {
-            // Either a write failed, or a read that the decision needs. After a failed read nothing was written.
-            return CompletableFuture.failedFuture(engine.hasFailed() ? new OutcomeUnknownException(e) : e);
-        } catch (RuntimeException | Error e) {
-            engine.fail(e);
-            return CompletableFuture.failedFuture(new OutcomeUnknownException(e));
+        } catch (IOException | RuntimeException | Error e) {
+            return CompletableFuture.failedFuture(answerTo(e, engine));
         }
+    }
+
+    /** What a writer is told about a failure. One that nobody expected stops the engine. */
+    static IOException answerTo(Throwable failure, Engine engine) {
+        if (failure instanceof IOException e) {
+            // The engine has not failed if only a read that the decision needs has.
+            boolean unchanged = e instanceof ReadOnlyException || e instanceof DiskFullException || !engine.hasFailed();
+            return unchanged ? e : new OutcomeUnknownException(e);
+        }
+        engine.fail(failure);
+        return new OutcomeUnknownException(failure);
     }
 
     /** No other member has to agree. */

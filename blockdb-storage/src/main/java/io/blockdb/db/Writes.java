@@ -6,6 +6,7 @@ import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -30,6 +31,9 @@ final class Writes {
     private final ExecutorService leaders;
     private final @Nullable BackgroundSync syncer;
 
+    /** Null if puts are replicated, synced before their answer, or timed. */
+    private final @Nullable LonePuts lonePuts;
+
     /** @param replication null if the database is written through its engine only */
     Writes(Engine engine, Options options, @Nullable Replication replication) {
         this.environment = options.environment();
@@ -48,12 +52,33 @@ final class Writes {
         this.syncer = options.walSyncIntervalMillis() > 0 && !options.readOnly()
                 ? new BackgroundSync(engine, options.walSyncIntervalMillis())
                 : null;
+        this.lonePuts = pipeline != null
+                        && replication instanceof LocalReplication
+                        && syncer != null
+                        && engine.timings() == Timings.off()
+                ? new LonePuts(engine, pipeline, environment.clock())
+                : null;
     }
 
     private static Thread daemon(Runnable task, String name) {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         return thread;
+    }
+
+    /** As {@link BlockDb#put(TableName, byte[], byte[])}, without waiting for locks. */
+    Commit put(TableName table, byte[] key, byte[] value) throws IOException {
+        Commit commit = lonePuts == null ? null : lonePuts.put(table, key, value);
+        return commit == null
+                ? write(List.of(new Operation.Put(table, key, value, 0)), "", null, List.of())
+                : written(commit);
+    }
+
+    private Commit written(Commit commit) {
+        if (syncer != null) {
+            syncer.written();
+        }
+        return commit;
     }
 
     /** As {@link BlockDb#write}, without waiting for locks. */
@@ -67,11 +92,7 @@ final class Writes {
         CommitPipeline commits = pipeline();
         for (; ; ) {
             try {
-                Commit commit = commits.commit(prepare(operations, author, requestId, conditions));
-                if (syncer != null) {
-                    syncer.written();
-                }
-                return commit;
+                return written(commits.commit(prepare(operations, author, requestId, conditions)));
             } catch (RefusedException e) {
                 if (e.reason() != RefusedException.Reason.TABLE_CHANGED) {
                     throw e;
@@ -93,10 +114,7 @@ final class Writes {
         Batch prepared = prepare(batch.operations(), batch.author(), batch.requestId(), batch.conditions());
         commits.commitAsync(prepared, answers, (commit, failure) -> {
             if (failure == null) {
-                if (syncer != null) {
-                    syncer.written();
-                }
-                future.complete(commit);
+                future.complete(written(Objects.requireNonNull(commit)));
             } else if (failure instanceof RefusedException e && e.reason() == RefusedException.Reason.TABLE_CHANGED) {
                 commitAgain(commits, batch, answers, future);
             } else {

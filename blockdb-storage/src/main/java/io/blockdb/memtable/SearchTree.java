@@ -2,6 +2,7 @@ package io.blockdb.memtable;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
@@ -21,6 +22,7 @@ import java.util.Arrays;
 final class SearchTree {
 
     private static final VarHandle WORDS = MethodHandles.arrayElementVarHandle(long[].class);
+    private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle CHILDREN = MethodHandles.arrayElementVarHandle(Node[].class);
 
     /** The most words in a node. */
@@ -117,6 +119,9 @@ final class SearchTree {
 
     /** Four bytes of a key, padded with zeros, as a signed number that has the order of the unsigned bytes. */
     private static int abbreviate(byte[] key, int offset, int length, int prefix) {
+        if (length - prefix >= Integer.BYTES) {
+            return (int) INT.get(key, offset + prefix) ^ Integer.MIN_VALUE;
+        }
         int bytes = 0;
         for (int i = prefix; i < prefix + Integer.BYTES; i++) {
             bytes = (bytes << Byte.SIZE) | (i < length ? key[offset + i] & 0xff : 0);

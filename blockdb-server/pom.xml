@@ -98,6 +98,14 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <!-- The second compiler would only take a core from the servers that these tests start. -->
+          <argLine>@{argLine} -Xmx1g -XX:TieredStopAtLevel=1 ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>

@@ -102,6 +102,7 @@ final class Charts {
 
     private static boolean isDrawn(Goal goal, int valueSize, Workload workload) {
         return goal.valueSize() == valueSize
+                && goal.rival() == EngineKind.ROCKSDB
                 && goal.workload() == workload
                 && (goal.measure() == Goal.Measure.THROUGHPUT || goal.measure() == Goal.Measure.TIME);
     }

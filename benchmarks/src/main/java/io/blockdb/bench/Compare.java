@@ -61,19 +61,19 @@ final class Compare implements Callable<Integer> {
     @Option(
             names = "--neighbour-rounds",
             defaultValue = "1",
-            description = "Rounds that engines other than blockdb and rocksdb take part in (default ${DEFAULT-VALUE}).")
+            description = "Rounds of the runs that no goal needs (default ${DEFAULT-VALUE}).")
     private int neighbourRounds;
 
     @Option(
             names = "--seconds",
-            defaultValue = "30",
+            defaultValue = "60",
             description = "Longest duration of a workload (default ${DEFAULT-VALUE}).")
     private double seconds;
 
     @Option(
             names = "--neighbour-seconds",
             defaultValue = "5",
-            description = "The same for engines other than blockdb and rocksdb (default ${DEFAULT-VALUE}).")
+            description = "The same for runs that no goal needs (default ${DEFAULT-VALUE}).")
     private double neighbourSeconds;
 
     @Option(
@@ -88,7 +88,7 @@ final class Compare implements Callable<Integer> {
             description = "A process that takes longer is ended (default ${DEFAULT-VALUE}).")
     private double processSeconds;
 
-    @Option(names = "--warmup", defaultValue = "500000", description = "Entries (default ${DEFAULT-VALUE}).")
+    @Option(names = "--warmup", defaultValue = "250000", description = "Entries (default ${DEFAULT-VALUE}).")
     private long warmup;
 
     @Option(
@@ -142,9 +142,9 @@ final class Compare implements Callable<Integer> {
         for (int round = 1; round <= rounds; round++) {
             for (Size size : parsed) {
                 for (List<Workload> group : GROUPS) {
-                    List<Workload> chosen = chosen(group, wanted);
                     for (EngineKind engine : inOrder(all, round)) {
-                        if (!chosen.isEmpty() && takesPart(engine, group, round)) {
+                        List<Workload> chosen = chosen(group, share(engine, wanted, size, round));
+                        if (!chosen.isEmpty()) {
                             System.out.printf("-- round %d, %s, %d bytes: %s%n", round, engine, size.valueSize, chosen);
                             run(engine, chosen, size, round, lines);
                         }
@@ -179,10 +179,16 @@ final class Compare implements Callable<Integer> {
         return order;
     }
 
-    private boolean takesPart(EngineKind engine, List<Workload> group, int round) {
-        boolean main = isMain(engine);
-        return (main || round <= neighbourRounds)
-                && (engine == EngineKind.BLOCKDB || !group.contains(Workload.FILLRANDOMONCE));
+    /** The workloads in which an engine takes part. */
+    private List<Workload> share(EngineKind engine, List<Workload> wanted, Size size, int round) {
+        List<Workload> share = new ArrayList<>(wanted);
+        if (!isMain(engine) && round > neighbourRounds) {
+            share.retainAll(Goal.against(engine, size.valueSize));
+        }
+        if (engine != EngineKind.BLOCKDB) {
+            share.remove(Workload.FILLRANDOMONCE);
+        }
+        return share;
     }
 
     private static boolean isMain(EngineKind engine) {
@@ -191,6 +197,7 @@ final class Compare implements Callable<Integer> {
 
     private void run(EngineKind engine, List<Workload> workloads, Size size, int round, Path lines)
             throws IOException, InterruptedException {
+        boolean compared = isMain(engine) || !Collections.disjoint(workloads, Goal.against(engine, size.valueSize));
         String names =
                 String.join(",", workloads.stream().map(Workload::toString).toList());
         List<String> arguments = List.of(
@@ -201,10 +208,10 @@ final class Compare implements Callable<Integer> {
                 "--value-size=" + size.valueSize,
                 "--benchmarks=" + names,
                 "--round=" + round,
-                "--seconds=" + (isMain(engine) ? seconds : neighbourSeconds),
+                "--seconds=" + (compared ? seconds : neighbourSeconds),
                 "--synced-seconds=" + syncedSeconds,
                 "--warmup=" + warmup,
-                "--warmup-seconds=" + (isMain(engine) ? 2 : 1),
+                "--warmup-seconds=" + (compared ? 3 : 0.5),
                 "--seed=" + seed,
                 "--json=" + lines);
         // Pending writes of the previous run must not slow down this one.

@@ -21,7 +21,6 @@ import java.util.Map;
  * @param p999Micros 99.9th percentile
  * @param maxMicros the longest time
  * @param cpuSeconds processor time of the whole process, including background work during the run
- * @param heapPeakMb peak heap usage
  * @param heapLiveMb heap usage after the workload and a garbage collection
  * @param gcCount number of garbage collections
  * @param gcMillis time of the garbage collections
@@ -47,7 +46,7 @@ record Measurement(
         double p999Micros,
         double maxMicros,
         double cpuSeconds,
-        double heapPeakMb,
+
         double heapLiveMb,
         long gcCount,
         long gcMillis,

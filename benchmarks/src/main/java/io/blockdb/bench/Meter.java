@@ -4,12 +4,8 @@ import com.sun.management.OperatingSystemMXBean;
 import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryPoolMXBean;
-import java.lang.management.MemoryType;
-import java.lang.management.MemoryUsage;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 
 /** Measures the resources that this process has used since the meter was created. */
 final class Meter {
@@ -22,9 +18,7 @@ final class Meter {
     private final long kernelBytes = bytesWritten("wchar:");
     private final long deviceBytes = bytesWritten("write_bytes:");
 
-    Meter() throws IOException {
-        heapPools().forEach(MemoryPoolMXBean::resetPeakUsage);
-    }
+    Meter() throws IOException {}
 
     double cpuSeconds() {
         return (cpuNanosOfProcess() - cpuNanos) / 1e9;
@@ -48,25 +42,10 @@ final class Meter {
         return bytesWritten("write_bytes:") - deviceBytes;
     }
 
-    /** Sum of the peak usage of all heap pools. */
-    double heapPeakMb() {
-        return heapPools().stream()
-                        .map(MemoryPoolMXBean::getPeakUsage)
-                        .mapToLong(MemoryUsage::getUsed)
-                        .sum()
-                / MB;
-    }
-
     /** Heap usage after a garbage collection. */
     static double heapLiveMb() {
         System.gc();
         return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed() / MB;
-    }
-
-    private static List<MemoryPoolMXBean> heapPools() {
-        return ManagementFactory.getMemoryPoolMXBeans().stream()
-                .filter(pool -> pool.getType() == MemoryType.HEAP)
-                .toList();
     }
 
     private static long cpuNanosOfProcess() {

@@ -136,7 +136,7 @@ final class Report implements Callable<Integer> {
                 "BlockDB beside the databases that one would otherwise embed. `rocksdb` is RocksDB with 10-bit bloom filters, "
                         + "memtables of 64 MiB, a block cache of 512 MiB that holds the data, LZ4 and two background jobs; "
                         + "`rocksdb-default` the same with no option set. BlockDB has its defaults and a page cache of 512 MiB. Hashing "
-                        + "and chaining are on, as always. Goals are ratios to `rocksdb`: *must* is what a user may expect, *goal* what "
+                        + "and chaining are on, as always. Ratios are to `rocksdb` unless said: *must* is what a user may expect, *goal* what "
                         + "the measured limits allow.");
         page.table(
                 List.of("where", "what"),
@@ -152,7 +152,7 @@ final class Report implements Callable<Integer> {
                         List.of("BlockDB", how.getOrDefault("label", "")),
                         List.of(
                                 "rounds",
-                                how.getOrDefault("rounds", "") + "; engines besides BlockDB and `rocksdb`: "
+                                how.getOrDefault("rounds", "") + "; runs that no goal needs:  "
                                         + how.getOrDefault("neighbour-rounds", "")),
                         List.of("bytes of a value : entries", how.getOrDefault("sizes", ""))));
         page.block("""
@@ -162,16 +162,18 @@ final class Report implements Callable<Integer> {
                   checked against what was written.
                 - Each group of workloads runs in a process and a directory of its own; in a round the engines take turns. What
                   was left to be written is synced between them. Ratios are taken within a round, and their median counts.
-                - A process first runs all its workloads on a smaller throwaway database of %s entries, so that it is not the
-                  compiler that is measured; nor is it the first touch of the heap's pages. Reads also run unmeasured for half as long on the database itself.
+                - A process first runs all its workloads on two throwaway databases of up to %s entries, so that neither the
+                  compiler nor the first touch of the heap is measured. Reads also run unmeasured for half as long on the
+                  database itself. In BlockDB they start a compaction of level 0; it is awaited, and they run once more.
                 - Fills put each key once, in random order unless it is `fillseq`. Reads start once the fill has come to rest:
                   memtables flushed, compaction done. `overwrite` writes all keys again.
                 - A put that is not synced is in the kernel's hands when it returns, and survives `kill -9`; BlockDB syncs such
                   puts in the background besides, once a second and whenever 4 MB wait; RocksDB does not. H2's MVStore is the exception: it keeps them on the heap until
                   it commits by itself. Tables of BlockDB are `versioned`, where nothing is looked up before a write;
                   `fillrandom, write-once` goes to a table that does look.
-                - `fillsync` and its like end after %s s. Other workloads of engines besides BlockDB and `rocksdb` end after %s s,
+                - `fillsync` and its like end after %s s. Runs of other engines that no goal needs end after %s s,
                   so slow ones write, and then read, fewer entries.
+                - All engines return copies of keys and values, except MVStore, which returns the arrays in its cache.
                 - `open` includes the first get, median of five in one process. For `open after kill -9` another process fills
                   45 MiB of keys and values, less than a memtable, and is killed.
                 - `verify` is BlockDB's recomputation of every hash of the ledger; RocksDB only compares checksums of blocks.
@@ -194,7 +196,7 @@ final class Report implements Callable<Integer> {
             rows.add(List.of(
                     goal.workload().title(),
                     goal.valueSize() + " B",
-                    goal.measure().toString(),
+                    goal.what(),
                     bound + plain(goal.must()),
                     bound + plain(goal.goal()),
                     goal.value(rounds).text(Figures::ratio),
@@ -209,7 +211,7 @@ final class Report implements Callable<Integer> {
                                 missed + notMeasured(rounds)));
         page.table(List.of("workload", "values", "what", "must", "goal", "measured", "verdict"), rows);
         if (shape != null) {
-            page.block("The shape of the curves:");
+            page.block("Growth, memory and start-up:");
             page.table(
                     List.of("what", "wanted", "measured", "verdict"),
                     ShapeGoals.of(shape, rounds).stream()

@@ -77,7 +77,7 @@ final class ReportTables {
                     workload.title(),
                     engine.toString(),
                     Figures.number(median.applyAsDouble(Measurement::cpuMicros)) + " µs",
-                    Figures.number(median.applyAsDouble(Measurement::heapPeakMb)) + " MB",
+                    Figures.number(median.applyAsDouble(Measurement::heapLiveMb)) + " MB",
                     Figures.number(median.applyAsDouble(m -> m.gcCount())) + " / "
                             + Figures.number(median.applyAsDouble(m -> m.gcMillis())) + " ms",
                     writes ? Figures.ratio(median.applyAsDouble(Measurement::kernelPerUserByte)) : "–",
@@ -90,7 +90,7 @@ final class ReportTables {
                         "workload",
                         "engine",
                         "processor",
-                        "heap at most",
+                        "live heap after",
                         "collections",
                         "to kernel",
                         "to device",

@@ -49,7 +49,18 @@ final class Rounds {
             EngineKind engine,
             Workload rivalWorkload,
             ToDoubleFunction<Measurement> figure) {
-        TreeMap<Integer, Measurement> rival = at(valueSize, rivalWorkload, EngineKind.ROCKSDB);
+        return ratios(valueSize, workload, engine, rivalWorkload, EngineKind.ROCKSDB, figure);
+    }
+
+    /** The ratio of a figure of an engine to that of another one, for each round that has both. */
+    Spread ratios(
+            int valueSize,
+            Workload workload,
+            EngineKind engine,
+            Workload rivalWorkload,
+            EngineKind rivalEngine,
+            ToDoubleFunction<Measurement> figure) {
+        TreeMap<Integer, Measurement> rival = at(valueSize, rivalWorkload, rivalEngine);
         List<Double> ratios = new ArrayList<>();
         at(valueSize, workload, engine).forEach((round, measurement) -> {
             Measurement other = rival.get(round);

@@ -23,6 +23,11 @@ import org.jspecify.annotations.Nullable;
 final class Session implements AutoCloseable {
     private static final int BATCH = 1_000;
     private static final int NEXT = 10;
+
+    /** One scan is too short to be timed well. */
+    private static final int SCANS = 4;
+
+    private static final int POLL_MILLIS = 10;
     /** Number of entries for each seek. There are fewer seeks than entries, because each seek reads several. */
     private static final int SEEKS_SHARE = 4;
     /** Length of the warm-up before a reading workload, as a fraction of the entries. */
@@ -178,12 +183,24 @@ final class Session implements AutoCloseable {
             return verify(workload);
         }
         long operations = switch (workload) {
-            case SCAN -> 1;
+            case SCAN -> SCANS;
             case SEEKRANDOM -> Math.max(1, options.entries() / SEEKS_SHARE);
             default -> options.entries();
         };
-        Load.run(workload.threads(), Math.max(1, operations / WARM_SHARE), options.seconds(), reading(workload));
+        do {
+            Load.run(workload.threads(), Math.max(1, operations / WARM_SHARE), options.seconds(), reading(workload));
+        } while (awaitCompaction());
         return measure(workload, operations, reading(workload));
+    }
+
+    /** Waits for a compaction that reads have started. Returns whether there was one. */
+    private boolean awaitCompaction() throws Exception {
+        boolean waited = false;
+        while (engine().isCompacting()) {
+            waited = true;
+            Thread.sleep(POLL_MILLIS);
+        }
+        return waited;
     }
 
     private Load.OperationSource reading(Workload workload) {
@@ -250,7 +267,7 @@ final class Session implements AutoCloseable {
     private Measurement measured(Workload workload, Meter meter, Load.Result result, Map<String, Double> extra)
             throws Exception {
         double cpuSeconds = meter.cpuSeconds();
-        double heapPeakMb = meter.heapPeakMb();
+
         long gcCount = meter.gcCount();
         long gcMillis = meter.gcMillis();
         double settleSeconds = 0;
@@ -279,7 +296,6 @@ final class Session implements AutoCloseable {
                 latencies.getValueAtPercentile(99.9) / 1e3,
                 latencies.getMaxValue() / 1e3,
                 cpuSeconds,
-                heapPeakMb,
                 Meter.heapLiveMb(),
                 gcCount,
                 gcMillis,

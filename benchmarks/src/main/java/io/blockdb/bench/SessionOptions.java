@@ -19,7 +19,7 @@ record SessionOptions(
                 settings,
                 Math.min(entries, fewer),
                 Math.min(seconds, atMostSeconds),
-                Math.min(syncedSeconds, atMostSeconds),
+                Math.min(syncedSeconds / 3, atMostSeconds),
                 seed);
     }
 }

@@ -35,7 +35,7 @@ final class Shape implements Callable<Integer> {
     @Option(
             names = "--jvm",
             split = " ",
-            defaultValue = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch",
+            defaultValue = "-Xms200m -Xmx200m -XX:+UseG1GC -XX:+AlwaysPreTouch",
             description = "Flags of the JVM (default ${DEFAULT-VALUE}).")
     private List<String> jvmFlags = List.of();
 
@@ -63,12 +63,19 @@ final class Shape implements Callable<Integer> {
             description = "Where results go (default ${DEFAULT-VALUE}).")
     private Path out = Path.of("");
 
+    @Option(
+            names = "--distribution",
+            defaultValue = "target/blockdb",
+            description = "The packaged programs (default ${DEFAULT-VALUE}).")
+    private Path distribution = Path.of("");
+
     private final List<String> failures = new ArrayList<>();
 
     @Override
     public Integer call() throws Exception {
         Directories.fresh(directory);
         Machine machine = Machine.here(directory);
+        CommandStart start = CommandStart.measure(distribution, directory.resolve("start"));
         Path lines = directory.resolve("results.jsonl");
         for (EngineKind engine :
                 Arrays.stream(engines.split(",", -1)).map(EngineKind::parse).toList()) {
@@ -80,7 +87,8 @@ final class Shape implements Callable<Integer> {
         run(EngineKind.BLOCKDB, ShapeWorker.Part.SPACE, large / 30, 1024, lines);
         run(EngineKind.BLOCKDB, ShapeWorker.Part.VERIFY, verifiedBytes / (1024 + Dataset.KEY_SIZE), 1024, lines);
         ResultFiles.write(
-                out, new ShapeResults(machine, parameters(), ResultFiles.lines(lines, ShapeResult.class), failures));
+                out,
+                new ShapeResults(machine, parameters(), ResultFiles.lines(lines, ShapeResult.class), start, failures));
         Directories.delete(directory);
         failures.forEach(System.err::println);
         return failures.isEmpty() ? 0 : 1;

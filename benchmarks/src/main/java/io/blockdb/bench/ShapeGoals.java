@@ -45,6 +45,22 @@ final class ShapeGoals {
                 1.2,
                 ""));
         rows.add(verified(find(shape, ShapeWorker.Part.VERIFY, 1024)));
+        double heap = figure(large, "heapLimitMb");
+        rows.add(new Row(
+                "heap in which the large fill runs",
+                "≤ 300 MB; goal: ≤ 200",
+                Figures.number(heap) + " MB",
+                Verdict.of(heap, 300, 200, true)));
+        CommandStart start = shape.start();
+        rows.add(new Row(
+                "`blockdb-cli get` as a process, by `java -version`",
+                "≤ 3 ×; goal: ≤ 2",
+                "%s × (%s and %s ms)"
+                        .formatted(
+                                Figures.number(start.ratio()),
+                                Figures.number(start.getMillis()),
+                                Figures.number(start.bareMillis())),
+                Verdict.of(start.ratio(), 3, 2, true)));
         return rows;
     }
 

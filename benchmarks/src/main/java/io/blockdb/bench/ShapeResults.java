@@ -9,7 +9,12 @@ import java.util.Map;
  * @param machine the machine
  * @param parameters the parameters, as on the command line
  * @param results all results
+ * @param start the time of a command
  * @param failures descriptions of failed runs
  */
 record ShapeResults(
-        Machine machine, Map<String, String> parameters, List<ShapeResult> results, List<String> failures) {}
+        Machine machine,
+        Map<String, String> parameters,
+        List<ShapeResult> results,
+        CommandStart start,
+        List<String> failures) {}

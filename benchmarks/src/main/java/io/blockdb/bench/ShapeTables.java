@@ -14,8 +14,10 @@ final class ShapeTables {
 
     static void write(Markdown page, ShapeResults shape, String charts) {
         page.heading(2, "The shape of the curves");
-        page.block("With `%s`, memtables of 64 MiB and caches of 64 MiB. Times are microseconds unless said."
-                .formatted(shape.parameters().getOrDefault("jvm", "")));
+        page.block(
+                "With `%s`, memtables of 64 MiB and caches of 64 MiB. BlockDB shrinks its memtables to fit the heap; "
+                        + "RocksDB has them outside of it. Times are microseconds unless said."
+                                .formatted(shape.parameters().getOrDefault("jvm", "")));
         page.heading(3, "Many entries in little memory");
         page.block("![Puts a second over time](%s/large-fill.svg)".formatted(charts));
         table(
@@ -28,7 +30,7 @@ final class ShapeTables {
                 new Column("longest, ms", "putMaxMillis"),
                 new Column("collections", "gcCount"),
                 new Column("in all, ms", "gcMillis"),
-                new Column("heap at most, MB", "heapPeakMb"),
+                new Column("heap limit, MB", "heapLimitMb"),
                 new Column("bytes to the kernel per user byte", "kernelBytesPerUserByte"));
         page.heading(3, "Reads while compaction runs");
         page.block("Gets by one thread on the same database while another overwrites 50,000 keys a second.");

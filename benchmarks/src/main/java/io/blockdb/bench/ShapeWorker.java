@@ -167,7 +167,7 @@ final class ShapeWorker implements Callable<Integer> {
         figures.put("putMaxMillis", latencies.getMaxValue() / 1e6);
         figures.put("gcCount", (double) meter.gcCount());
         figures.put("gcMillis", (double) meter.gcMillis());
-        figures.put("heapPeakMb", meter.heapPeakMb());
+        figures.put("heapLimitMb", Runtime.getRuntime().maxMemory() / (double) (1 << 20));
         figures.put(
                 "kernelBytesPerUserByte",
                 meter.kernelBytes() / (double) (latencies.getTotalCount() * data.entryBytes()));

@@ -15,6 +15,9 @@ import picocli.CommandLine.Option;
         name = "worker",
         description = "Runs workloads on one engine in this process, after warming up on a smaller database.")
 final class Worker implements Callable<Integer> {
+    /** Founding a second database takes branches that the compiled code lacks, so the JVM compiles it again. */
+    private static final int WARMUPS = 2;
+
     @Mixin
     private SessionArguments arguments;
 
@@ -24,7 +27,8 @@ final class Worker implements Callable<Integer> {
     @Option(
             names = "--warmup",
             defaultValue = "200000",
-            description = "Entries of the database on which all of them are run before (default ${DEFAULT-VALUE}).")
+            description =
+                    "Entries of the two databases on which all of them are run before (default ${DEFAULT-VALUE}).")
     private long warmup;
 
     @Option(
@@ -45,7 +49,7 @@ final class Worker implements Callable<Integer> {
         List<Workload> workloads = Workload.parseList(benchmarks);
         Path directory = arguments.directory();
         try {
-            if (warmup > 0) {
+            for (int i = 0; warmup > 0 && i < WARMUPS; i++) {
                 try (Session session = new Session(options.withEntries(warmup, warmupSeconds), directory, 0)) {
                     session.run(workloads, measurement -> {});
                 }

@@ -35,7 +35,6 @@ class ReportTest {
                 3e6 / perSecond,
                 4e6 / perSecond,
                 0.5,
-                100,
                 50,
                 1,
                 2,
@@ -65,7 +64,7 @@ class ReportTest {
     @Test
     void theMedianOfTheRatiosOfTheRoundsDecides() {
         List<Measurement> all = new ArrayList<>(rounds(Workload.FILLSEQ, 1.5, 1.4, 0.2));
-        all.addAll(rounds(Workload.FILLRANDOM, 1.0, 0.95, 3));
+        all.addAll(rounds(Workload.FILLRANDOM, 1.2, 0.95, 3));
         all.addAll(rounds(Workload.SCAN, 1.2, 1.2, 9));
         Rounds rounds = new Rounds(all);
 
@@ -82,6 +81,18 @@ class ReportTest {
         all.add(measurement(Workload.FILLRANDOM, EngineKind.ROCKSDB, 1, 100_000));
         all.add(measurement(Workload.FILLRANDOMONCE, EngineKind.BLOCKDB, 1, 80_000));
         assertEquals(Verdict.MUST_ONLY, goal(Workload.FILLRANDOMONCE).verdict(new Rounds(all)));
+    }
+
+    @Test
+    void aGoalIsHeldAgainstItsOwnRival() {
+        List<Measurement> all = new ArrayList<>(rounds(Workload.READRANDOM, 3));
+        all.add(measurement(Workload.READRANDOM, EngineKind.LMDB, 1, 600_000));
+        Goal goal = Goal.ALL.stream()
+                .filter(one -> one.rival() == EngineKind.LMDB)
+                .findFirst()
+                .orElseThrow();
+
+        assertEquals(List.of(0.5), round(goal.value(new Rounds(all))));
     }
 
     @Test
@@ -140,7 +151,12 @@ class ReportTest {
                 100,
                 Map.of("readBesideCompactionP50Micros", 2.0, "readBesideCompactionP99Micros", 8.0),
                 List.of(100_000.0, 90_000.0, 95_000.0, 90_000.0, 91_000.0, 90_000.0));
-        return new ShapeResults(results(List.of()).machine(), Map.of("jvm", "-Xmx512m"), List.of(large), List.of());
+        return new ShapeResults(
+                results(List.of()).machine(),
+                Map.of("jvm", "-Xmx512m"),
+                List.of(large),
+                new CommandStart(80, 20, 4),
+                List.of());
     }
 
     private static Goal goal(Workload workload) {

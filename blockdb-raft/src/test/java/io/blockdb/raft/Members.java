@@ -188,18 +188,15 @@ final class Members implements AutoCloseable {
 
     /** All running members hold the same ledger, and it checks out on each. */
     void assertIdentical() throws IOException {
-        long blocks = 0;
+        // Members add their signing keys in the background, so the ledger may still grow.
+        await(
+                "all members have the same last block",
+                () -> running.keySet().stream()
+                                .map(name -> head(name).lastHash())
+                                .distinct()
+                                .count()
+                        == 1);
         for (String name : running.keySet()) {
-            blocks = Math.max(blocks, head(name).blocks());
-        }
-        long all = blocks;
-        for (String name : running.keySet()) {
-            await(name + " has " + all + " blocks", () -> head(name).blocks() >= all);
-        }
-        String first = running.keySet().iterator().next();
-        for (String name : running.keySet()) {
-            assertEquals(head(first).blocks(), head(name).blocks(), name);
-            assertEquals(head(first).lastHash(), head(name).lastHash(), name);
             assertEquals(
                     List.of(),
                     database(name).verify((done, total, checked) -> {}).failures(),

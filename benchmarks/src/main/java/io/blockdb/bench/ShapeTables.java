@@ -15,9 +15,9 @@ final class ShapeTables {
     static void write(Markdown page, ShapeResults shape, String charts) {
         page.heading(2, "The shape of the curves");
         page.block(
-                "With `%s`, memtables of 64 MiB and caches of 64 MiB. BlockDB shrinks its memtables to fit the heap; "
-                        + "RocksDB has them outside of it. Times are microseconds unless said."
-                                .formatted(shape.parameters().getOrDefault("jvm", "")));
+                "With `" + shape.parameters().getOrDefault("jvm", "") + "`, memtables of 64 MiB and caches of 64 MiB. "
+                        + "BlockDB shrinks its memtables to fit the heap; RocksDB has them outside of it. "
+                        + "Times are microseconds unless said.");
         page.heading(3, "Many entries in little memory");
         page.block("![Puts a second over time](%s/large-fill.svg)".formatted(charts));
         table(

@@ -176,7 +176,7 @@ public final class Options implements Cloneable {
         return copy.checked();
     }
 
-    /** Number of level-0 SSTables that starts a compaction; at least 2. */
+    /** Number of level-0 SSTables that starts a compaction; at least 2. Many reads start one earlier. */
     public int compactionThreshold() {
         return compactionThreshold;
     }

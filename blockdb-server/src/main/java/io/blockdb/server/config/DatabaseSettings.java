@@ -51,7 +51,7 @@ final class DatabaseSettings {
                     "compaction_threshold",
                     Kinds.whole(2, 100),
                     "4",
-                    "Number of SSTables in level 0 that starts a compaction.")
+                    "Number of SSTables in level 0 that starts a compaction. Many reads start one earlier.")
             .flag("--compaction-threshold")
             .variable("BLOCKDB_COMPACTION_THRESHOLD");
     static final Setting<Integer> BLOCKCHAIN_BATCH_SIZE = new Setting<>(

@@ -115,9 +115,9 @@ final class ServerLauncherIT {
         long end = Files.size(segment);
         assertEquals(0, Launched.cli("-d", directory, "put", "behind", "bad").exit());
         try (RandomAccessFile file = new RandomAccessFile(segment.toFile(), "rw")) {
-            file.seek(end + 120);
+            file.seek(end + 70);
             int was = file.read();
-            file.seek(end + 120);
+            file.seek(end + 70);
             file.write(was ^ 1);
         }
 

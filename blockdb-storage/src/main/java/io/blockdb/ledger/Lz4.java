@@ -1,12 +1,10 @@
 package io.blockdb.ledger;
 
 import io.blockdb.base.CorruptionException;
-import java.util.concurrent.atomic.AtomicReference;
 import net.jpountz.lz4.LZ4Compressor;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.lz4.LZ4SafeDecompressor;
-import org.jspecify.annotations.Nullable;
 
 /**
  * LZ4 compression of blocks. Data that does not shrink by at least an eighth is stored uncompressed. Works only on heap
@@ -26,20 +24,6 @@ final class Lz4 {
         static final LZ4Compressor COMPRESSOR = LZ4Factory.fastestInstance().fastCompressor();
         static final LZ4SafeDecompressor DECOMPRESSOR =
                 LZ4Factory.fastestInstance().safeDecompressor();
-
-        /**
-         * A compressor that does not clear its table of 16 KiB for each call, which is a third of the time for 1 KiB.
-         * One thread at a time borrows it. Null while it is in use, or if the library has none.
-         */
-        static final AtomicReference<@Nullable LZ4Compressor> REUSED = new AtomicReference<>(reused());
-
-        private static @Nullable LZ4Compressor reused() {
-            try {
-                return LZ4Factory.fastestInstance().fastResetCompressor();
-            } catch (UnsupportedOperationException | LinkageError e) {
-                return null; // There is no native library, or the program has brought an older version.
-            }
-        }
     }
 
     /** The space that {@link #compress} needs for {@code length} bytes. Incompressible data grows a little. */
@@ -57,12 +41,7 @@ final class Lz4 {
         if (length < LENGTH_MIN) {
             return 0;
         }
-        LZ4Compressor borrowed = Codec.REUSED.getAndSet(null);
-        int compressed = (borrowed == null ? Codec.COMPRESSOR : borrowed)
-                .compress(source, at, length, target, targetAt, bound(length));
-        if (borrowed != null) {
-            Codec.REUSED.setRelease(borrowed);
-        }
+        int compressed = Codec.COMPRESSOR.compress(source, at, length, target, targetAt, bound(length));
         return compressed <= length - length / 8 ? compressed : 0;
     }
 

@@ -39,7 +39,7 @@ final class LocalReplication implements Replication {
         }
     }
 
-    /** What a writer is told about a failure. One that nobody expected stops the engine. */
+    /** Returns the exception for the writer. An unexpected failure also stops the engine. */
     static IOException answerTo(Throwable failure, Engine engine) {
         if (failure instanceof IOException e) {
             // The engine has not failed if only a read that the decision needs has.

@@ -19,12 +19,12 @@
   </licenses>
 
   <modules>
+    <module>tools/testing</module>
     <module>blockdb-storage</module>
     <module>blockdb-raft</module>
     <module>blockdb-server</module>
     <module>blockdb-client</module>
     <module>blockdb-cli</module>
-    <module>benchmarks</module>
   </modules>
 
   <properties>
@@ -43,8 +43,15 @@
     <blockdb.lint>-Xlint:all,-processing,-serial</blockdb.lint>
     <!-- Late-bound by surefire as @{argLine}: an agent may add itself here, or a user with -DargLine=... -->
     <argLine/>
-    <!-- Surefire's and failsafe's own property: JUnit tags left out. The profile soak empties it. -->
-    <excludedGroups>soak</excludedGroups>
+    <!-- Most tests end before the second compiler pays, and it would take a core from the servers that they start. -->
+    <blockdb.jvm.tests>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseParallelGC</blockdb.jvm.tests>
+    <!-- Surefire's and failsafe's own properties. Two JVMs share the test classes of a module, so tests must share no
+         port and no file. The profiles full and soak leave out fewer JUnit tags. -->
+    <forkCount>2</forkCount>
+    <excludedGroups>full,soak</excludedGroups>
+    <blockdb.full>false</blockdb.full>
+    <!-- The tests of all modules note here which of them were skipped, and why. -->
+    <blockdb.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</blockdb.skipped>
 
     <archunit.version>1.5.0</archunit.version>
     <chronicle-bytes.version>2026.4</chronicle-bytes.version>
@@ -71,9 +78,9 @@
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
     <tomlj.version>2.2.0</tomlj.version>
 
-    <!-- Failsafe does not read skipTests, and whoever skips the tests means the integration tests too. -->
+    <!-- Whoever skips the tests means the integration tests too, and does not want to wait until they are compiled. -->
     <skipTests>false</skipTests>
-    <skipITs>${skipTests}</skipITs>
+    <maven.test.skip>${skipTests}</maven.test.skip>
   </properties>
 
   <dependencyManagement>
@@ -97,6 +104,12 @@
         <groupId>io.blockdb</groupId>
         <artifactId>blockdb-client</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.blockdb</groupId>
+        <artifactId>blockdb-testing</artifactId>
+        <version>${project.version}</version>
+        <scope>test</scope>
       </dependency>
 
       <dependency>
@@ -345,12 +358,12 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} -Xmx1g ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
-            <enableAssertions>true</enableAssertions>
-            <!-- One JVM per module, used for all of its test classes. -->
-            <forkCount>1</forkCount>
-            <reuseForks>true</reuseForks>
+            <argLine>@{argLine} ${blockdb.jvm.tests} ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <systemPropertyVariables>
+              <blockdb.full>${blockdb.full}</blockdb.full>
+              <blockdb.skipped>${blockdb.skipped}</blockdb.skipped>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>
@@ -358,11 +371,12 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} -Xmx1g ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
-            <enableAssertions>true</enableAssertions>
-            <forkCount>1</forkCount>
-            <reuseForks>true</reuseForks>
+            <argLine>@{argLine} ${blockdb.jvm.tests} ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <systemPropertyVariables>
+              <blockdb.full>${blockdb.full}</blockdb.full>
+              <blockdb.skipped>${blockdb.skipped}</blockdb.skipped>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>
@@ -392,7 +406,7 @@
           <artifactId>maven-deploy-plugin</artifactId>
           <version>3.2.0</version>
         </plugin>
-        <!-- For the modules that other builds use: they list these two plugins. -->
+        <!-- For the modules that other builds use: they list these two plugins in the profile javadoc. -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
@@ -421,8 +435,6 @@
               <goals>
                 <goal>jar</goal>
               </goals>
-              <!-- Not at package, which should stay fast. -->
-              <phase>verify</phase>
             </execution>
           </executions>
         </plugin>
@@ -513,10 +525,11 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
           <execution>
-            <id>rules</id>
+            <id>tools</id>
             <goals>
               <goal>enforce</goal>
             </goals>
+            <inherited>false</inherited>
             <configuration>
               <rules>
                 <requireMavenVersion>
@@ -525,78 +538,33 @@
                 <requireJavaVersion>
                   <version>[17,)</version>
                 </requireJavaVersion>
-                <requirePluginVersions/>
-                <banDuplicatePomDependencyVersions/>
-                <dependencyConvergence/>
-                <bannedDependencies>
-                  <excludes>
-                    <!-- Telemetry. -->
-                    <exclude>net.openhft:chronicle-analytics</exclude>
-                    <!-- Cut from Chronicle Bytes; back with a careless upgrade. -->
-                    <exclude>net.java.dev.jna:*</exclude>
-                    <exclude>com.github.jnr:*</exclude>
-                    <!-- Unmaintained, with open CVEs; at.yawk.lz4 continues it under the same class names. -->
-                    <exclude>org.lz4:*</exclude>
-                    <!-- Second logging façades, and bindings that would decide for a library user. -->
-                    <exclude>commons-logging:*</exclude>
-                    <exclude>log4j:*</exclude>
-                    <exclude>org.apache.logging.log4j:*</exclude>
-                    <!-- The JDK does TLS and signatures. -->
-                    <exclude>org.bouncycastle:*</exclude>
-                    <exclude>org.conscrypt:*</exclude>
-                    <!-- Cut from Javalin; it brings CDI, JNDI and ASM. -->
-                    <exclude>org.eclipse.jetty.ee10:jetty-ee10-annotations</exclude>
-                    <!-- Jetty is on Jakarta's names. -->
-                    <exclude>javax.servlet:*</exclude>
-                  </excludes>
-                </bannedDependencies>
-                <!-- A library that needs a newer JDK than we promise is found here, not by a user. -->
-                <enforceBytecodeVersion>
-                  <maxJdkVersion>${maven.compiler.release}</maxJdkVersion>
-                  <ignoredScopes>
-                    <ignoredScope>test</ignoredScope>
-                    <ignoredScope>provided</ignoredScope>
-                  </ignoredScopes>
-                  <ignoreClasses>
-                    <!-- JLine loads this terminal only on JDK 22 and newer. -->
-                    <ignoreClass>org.jline.terminal.impl.ffm.*</ignoreClass>
-                  </ignoreClasses>
-                </enforceBytecodeVersion>
-              </rules>
-            </configuration>
-          </execution>
-          <!-- Two libraries with the same class: which one counts is then chance. Before packaging, as it reads every jar. -->
-          <execution>
-            <id>duplicated-classes</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
-            <phase>prepare-package</phase>
-            <configuration>
-              <rules>
-                <banDuplicateClasses>
-                  <findAllDuplicates>true</findAllDuplicates>
-                  <scopes>
-                    <scope>compile</scope>
-                    <scope>runtime</scope>
-                  </scopes>
-                </banDuplicateClasses>
               </rules>
             </configuration>
           </execution>
         </executions>
       </plugin>
       <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-clean-plugin</artifactId>
         <executions>
-          <!-- At verify, so that quick loops (compile, test) do not stop at a line break. -->
           <execution>
-            <id>format</id>
+            <id>old-skipped-tests</id>
             <goals>
-              <goal>check</goal>
+              <goal>clean</goal>
             </goals>
-            <phase>verify</phase>
+            <phase>initialize</phase>
+            <inherited>false</inherited>
+            <configuration>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}</directory>
+                  <includes>
+                    <include>skipped-tests.txt</include>
+                  </includes>
+                </fileset>
+              </filesets>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -621,16 +589,11 @@
   </build>
 
   <profiles>
-    <!-- Error Prone and NullAway inside javac, on unless -DskipEP=1. They need .mvn/jvm.config, because javac runs in
-         Maven's own JVM. Warnings are errors here as well (-Werror); the checks switched off are matters of taste, or
-         against the house rules: records may hold arrays (copied at the API's edge). -->
+    <!-- The format, the rules for dependencies, and Error Prone and NullAway inside javac. These two need .mvn/jvm.config,
+         because javac runs in Maven's own JVM. Warnings are errors here as well (-Werror); the checks switched off are
+         matters of taste, or against the house rules: records may hold arrays (copied at the API's edge). -->
     <profile>
-      <id>errorprone</id>
-      <activation>
-        <property>
-          <name>!skipEP</name>
-        </property>
-      </activation>
+      <id>lint</id>
       <properties>
         <blockdb.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:AssignmentExpression:OFF -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:StringSplitter:OFF</blockdb.errorprone>
         <!-- Picocli sets these fields before a command runs. -->
@@ -682,6 +645,94 @@
             </plugin>
           </plugins>
         </pluginManagement>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>rules</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requirePluginVersions/>
+                    <banDuplicatePomDependencyVersions/>
+                    <dependencyConvergence/>
+                    <bannedDependencies>
+                      <excludes>
+                        <!-- Telemetry. -->
+                        <exclude>net.openhft:chronicle-analytics</exclude>
+                        <!-- Cut from Chronicle Bytes; back with a careless upgrade. -->
+                        <exclude>net.java.dev.jna:*</exclude>
+                        <exclude>com.github.jnr:*</exclude>
+                        <!-- Unmaintained, with open CVEs; at.yawk.lz4 continues it under the same class names. -->
+                        <exclude>org.lz4:*</exclude>
+                        <!-- Second logging façades, and bindings that would decide for a library user. -->
+                        <exclude>commons-logging:*</exclude>
+                        <exclude>log4j:*</exclude>
+                        <exclude>org.apache.logging.log4j:*</exclude>
+                        <!-- The JDK does TLS and signatures. -->
+                        <exclude>org.bouncycastle:*</exclude>
+                        <exclude>org.conscrypt:*</exclude>
+                        <!-- Cut from Javalin; it brings CDI, JNDI and ASM. -->
+                        <exclude>org.eclipse.jetty.ee10:jetty-ee10-annotations</exclude>
+                        <!-- Jetty is on Jakarta's names. -->
+                        <exclude>javax.servlet:*</exclude>
+                      </excludes>
+                    </bannedDependencies>
+                    <!-- A library that needs a newer JDK than we promise is found here, not by a user. -->
+                    <enforceBytecodeVersion>
+                      <maxJdkVersion>${maven.compiler.release}</maxJdkVersion>
+                      <ignoredScopes>
+                        <ignoredScope>test</ignoredScope>
+                        <ignoredScope>provided</ignoredScope>
+                      </ignoredScopes>
+                      <ignoreClasses>
+                        <!-- JLine loads this terminal only on JDK 22 and newer. -->
+                        <ignoreClass>org.jline.terminal.impl.ffm.*</ignoreClass>
+                      </ignoreClasses>
+                    </enforceBytecodeVersion>
+                  </rules>
+                </configuration>
+              </execution>
+              <!-- Two libraries with the same class: which one counts is then chance. Before packaging, as it reads every jar. -->
+              <execution>
+                <id>duplicated-classes</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <phase>prepare-package</phase>
+                <configuration>
+                  <rules>
+                    <banDuplicateClasses>
+                      <findAllDuplicates>true</findAllDuplicates>
+                      <scopes>
+                        <scope>compile</scope>
+                        <scope>runtime</scope>
+                      </scopes>
+                    </banDuplicateClasses>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <!-- First, because it takes seconds and the tests take minutes. -->
+              <execution>
+                <id>format</id>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+                <phase>validate</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
     </profile>
     <!-- A lint that JDK 17 does not know: it warns of every constructor that calls an overridable method, also where the
@@ -705,11 +756,65 @@
         <blockdb.jvm.newer>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</blockdb.jvm.newer>
       </properties>
     </profile>
-    <!-- The long tests, tagged soak, in addition to the others. -->
+    <!-- The benchmarks download 100 MB of other databases. -->
+    <profile>
+      <id>benchmarks</id>
+      <modules>
+        <module>benchmarks</module>
+      </modules>
+    </profile>
+    <!-- A test that is named with -Dtest runs even if it has the tag full. Only one module has it, and -am builds others. -->
+    <profile>
+      <id>named-test</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>soak</excludedGroups>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+      </properties>
+    </profile>
+    <!-- The same for -Dit.test, which also leaves out the unit tests. -->
+    <profile>
+      <id>named-integration-test</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups>soak</excludedGroups>
+        <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>true</skipTests>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- Adds the tests with the tag full, and larger samples. -->
+    <profile>
+      <id>full</id>
+      <properties>
+        <excludedGroups>soak</excludedGroups>
+        <blockdb.full>true</blockdb.full>
+      </properties>
+    </profile>
+    <!-- Adds the long tests with the tag soak to all of that. They run long enough for the second compiler. -->
     <profile>
       <id>soak</id>
       <properties>
         <excludedGroups/>
+        <blockdb.full>true</blockdb.full>
+        <blockdb.jvm.tests>-Xmx1g</blockdb.jvm.tests>
       </properties>
     </profile>
   </profiles>

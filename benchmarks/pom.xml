@@ -62,25 +62,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-enforcer-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>rules</id>
-            <configuration>
-              <rules>
-                <bannedDependencies>
-                  <includes>
-                    <!-- LMDB's Java binding needs it. The driver leaves it out of the class path of the other engines. -->
-                    <include>com.github.jnr:*</include>
-                  </includes>
-                </bannedDependencies>
-              </rules>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <annotationProcessorPaths combine.children="append">
@@ -97,7 +78,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- LMDB's binding needs access to one more package. -->
-          <argLine>@{argLine} -Xmx1g ${blockdb.jvm.opens} --add-opens=java.base/java.nio=ALL-UNNAMED ${blockdb.jvm.newer}</argLine>
+          <argLine>@{argLine} ${blockdb.jvm.tests} ${blockdb.jvm.opens} --add-opens=java.base/java.nio=ALL-UNNAMED ${blockdb.jvm.newer}</argLine>
         </configuration>
       </plugin>
       <!-- The libraries stay separate jars, because several contain native code and resources with the same names. -->
@@ -141,4 +122,33 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>lint</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>rules</id>
+                <configuration>
+                  <rules>
+                    <bannedDependencies>
+                      <includes>
+                        <!-- LMDB's Java binding needs it. The driver leaves it out of the class path of the other engines. -->
+                        <include>com.github.jnr:*</include>
+                      </includes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -74,6 +74,10 @@
       <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-testing</artifactId>
+    </dependency>
   </dependencies>
   <build>
     <plugins>
@@ -154,6 +158,22 @@
                 <argument>${project.build.directory}/man1</argument>
                 <argument>${project.version}</argument>
                 <argument>io.blockdb.server.CommandDescription</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <!-- This module is built last, so the list is the last thing that the reader sees. -->
+          <execution>
+            <id>skipped-tests</id>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <phase>verify</phase>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>-c</argument>
+                <argument>test ! -f "$0" || sort -u "$0"</argument>
+                <argument>${blockdb.skipped}</argument>
               </arguments>
             </configuration>
           </execution>

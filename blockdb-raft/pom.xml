@@ -51,18 +51,9 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-testing</artifactId>
+    </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- These tests wait for elections. The second compiler would only take a core from the members. -->
-          <argLine>@{argLine} -Xmx1g -XX:TieredStopAtLevel=1 ${blockdb.jvm.opens} ${blockdb.jvm.newer}</argLine>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

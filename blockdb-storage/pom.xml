@@ -40,6 +40,10 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-testing</artifactId>
+    </dependency>
   </dependencies>
 
   <build>
@@ -47,10 +51,6 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- Most of these tests use one core, and they share no port and no file. -->
-          <forkCount>2</forkCount>
-        </configuration>
         <executions>
           <!-- A library user passes no JVM flags. Tests tagged no-flags run a second time that way. -->
           <execution>
@@ -60,23 +60,31 @@
             </goals>
             <configuration>
               <groups>no-flags</groups>
-              <argLine>@{argLine} -Xmx1g</argLine>
+              <argLine>@{argLine} ${blockdb.jvm.tests}</argLine>
               <!-- A separate folder, so that the reports do not replace those of the first run. -->
               <reportsDirectory>${project.build.directory}/surefire-reports-no-flags</reportsDirectory>
-              <!-- With -Dtest=..., the chosen test is usually not in this group. -->
-              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
             </configuration>
           </execution>
         </executions>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-source-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-javadoc-plugin</artifactId>
-      </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>javadoc</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -85,7 +85,7 @@
       <outputDirectory>/</outputDirectory>
       <includes>
         <include>LICENSE</include>
-        <include>tools/*</include>
+        <include>tools/*.*</include>
       </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

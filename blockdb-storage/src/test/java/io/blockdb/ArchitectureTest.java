@@ -8,7 +8,6 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
 import java.io.IOException;
@@ -22,15 +21,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the table of ARCHITECTURE.md: which package may import which, and the size and visibility of classes. */
-@Tag("once")
 class ArchitectureTest {
-    private static final JavaClasses CLASSES = new ClassFileImporter()
-            .withImportOption(new ImportOption.DoNotIncludeTests())
-            .importPackages("io.blockdb");
+    private static final JavaClasses CLASSES = new ClassFileImporter().importPath("target/classes");
 
     /** For each package, the other packages of BlockDB that it may use. */
     private static final Map<String, List<String>> MAY_USE = Map.ofEntries(
@@ -215,7 +210,7 @@ class ArchitectureTest {
     /** A type that only one package uses must not be public. Tests count as users. */
     @Test
     void publicTypesInPartsOfTheDatabaseAreUsedFromElsewhere() {
-        JavaClasses all = new ClassFileImporter().importPackages("io.blockdb");
+        JavaClasses all = new ClassFileImporter().importPaths("target/classes", "target/test-classes");
         Set<String> unused = new TreeSet<>();
         for (JavaClass type : all) {
             boolean isPart =

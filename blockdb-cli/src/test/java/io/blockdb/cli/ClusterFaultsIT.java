@@ -8,6 +8,7 @@ import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
 import io.blockdb.client.Revision;
 import io.blockdb.client.Table;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +43,6 @@ import org.junit.jupiter.api.io.TempDir;
  * least the highest one that was acknowledged or read before.
  */
 @Timeout(1800)
-@Tag("once")
 final class ClusterFaultsIT {
 
     private static final int MEMBERS = 3;
@@ -62,7 +62,7 @@ final class ClusterFaultsIT {
     @TempDir
     private Path temp;
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
     private final AtomicLongArray sent = new AtomicLongArray(MEMBERS);
     private final AtomicLongArray known = new AtomicLongArray(MEMBERS);

@@ -20,14 +20,12 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of packaged servers keeps what it acknowledged when its leader is killed. */
 @Timeout(300)
-@Tag("once")
 final class ClusterIT {
     private static final Pattern SEQUENCE = Pattern.compile("\"sequence_number\": ?(\\d+)");
     private static final int WRITES = 20;

@@ -4,10 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.wire.JsonTree;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,9 +25,6 @@ final class ClusterMember implements AutoCloseable {
     private static final String HOST = "127.0.0.1";
     private static final long START_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-    /** The default difference between the port for members and the one for clients. */
-    private static final int PORT_DISTANCE = 1000;
-
     private static final Pattern LEADER = Pattern.compile("\"leader\": ?\"([^\"]+)\"");
 
     private final String id;
@@ -46,31 +42,13 @@ final class ClusterMember implements AutoCloseable {
 
     /** Creates members without starting them. */
     static List<ClusterMember> prepare(int count, Path folder) throws IOException {
-        List<ServerSocket> held = new ArrayList<>();
         List<ClusterMember> members = new ArrayList<>();
-        try {
-            while (members.size() < count) {
-                ServerSocket socket = listen(0);
-                held.add(socket);
-                int port = socket.getLocalPort();
-                try {
-                    held.add(listen(port + PORT_DISTANCE));
-                } catch (IOException | IllegalArgumentException taken) {
-                    continue;
-                }
-                String id = "node" + (members.size() + 1);
-                members.add(new ClusterMember(id, port, port + PORT_DISTANCE, folder.resolve(id)));
-            }
-        } finally {
-            for (ServerSocket socket : held) {
-                socket.close();
-            }
+        for (int number = 1; number <= count; number++) {
+            int port = Ports.reserveForMember();
+            String id = "node" + number;
+            members.add(new ClusterMember(id, port, port + Ports.MEMBER_DISTANCE, folder.resolve(id)));
         }
         return members;
-    }
-
-    private static ServerSocket listen(int port) throws IOException {
-        return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
     }
 
     /** The member that leads now. */

@@ -19,6 +19,7 @@ import io.blockdb.db.Proposal;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.testing.Seed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,10 +44,9 @@ final class ExportTest {
     private static final TableName SECRETS = TableName.of("secrets");
     private static final long FAR = 4_000_000_000_000_000L;
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-cli -am test -Dtest=ExportTest -Dblockdb.seed=" + seed;
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     @TempDir
     private Path temp;

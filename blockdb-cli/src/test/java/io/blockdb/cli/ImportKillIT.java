@@ -9,6 +9,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.testing.Seed;
 import java.io.BufferedWriter;
 import java.io.File;
 import java.io.IOException;
@@ -20,7 +21,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,17 +28,15 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills an import with SIGKILL at random moments and runs it again until it is complete. A versioned table must then
  * have every revision of every key once, in the order of the file. {@code -Dblockdb.kill.rounds} makes it longer.
  */
-@Tag("once")
 final class ImportKillIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 4);
     private static final int ROWS = 40_000 * ROUNDS;
     private static final int KEYS = 997;
     private static final TableName TABLE = TableName.of("t");
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-cli -am verify -Dit.test=ImportKillIT -Dblockdb.seed=" + seed;
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     @TempDir
     private Path temp;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.Launched.Outcome;
+import io.blockdb.testing.Seed;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -15,7 +16,6 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,16 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
  * Repeatedly kills the packaged program with SIGKILL while it writes to one database. No acknowledged write may be
  * missing, no write may be incomplete, and the ledger must verify. {@code -Dblockdb.kill.rounds} makes it longer.
  */
-@Tag("once")
 final class KillLoopIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 10);
     private static final int BATCH_SIZE = 50;
     private static final String SUCCESS = "Successfully stored key-value pair";
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-cli -am verify -Dit.test=KillLoopIT -Dblockdb.seed=" + seed;
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     @TempDir
     private Path temp;

@@ -13,12 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the packaged distribution as a new user would, on the JDK that runs the test. */
-@Tag("once")
 final class LauncherIT {
     private static final Path DISTRIBUTION = Path.of(System.getProperty("blockdb.distribution", "../target/blockdb"))
             .toAbsolutePath();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blockdb.testing.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,6 +47,7 @@ final class ReadmeIT {
 
     @Test
     void walkThroughFindsTheChangedByte() throws Exception {
+        Program.GIT.require();
         // Git refuses to read a clone that belongs to another user.
         assumeTrue(
                 Files.exists(ROOT.resolve(".git")) && run("sh", "-c", "git -C '" + ROOT + "' log -1").exit == 0,

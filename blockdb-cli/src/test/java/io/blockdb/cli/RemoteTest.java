@@ -7,9 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.CliHarness.Result;
 import io.blockdb.cli.ScriptedServer.Asked;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -206,10 +205,7 @@ class RemoteTest {
 
     @Test
     void unreachableServer() throws IOException {
-        int port;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = socket.getLocalPort();
-        }
+        int port = Ports.reserve();
         cli.run("--url", "http://localhost:" + port, "get", "k")
                 .failed(
                         3,

@@ -11,6 +11,7 @@ import io.blockdb.cli.RawHttp.Answer;
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
 import io.blockdb.client.Scan;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -44,7 +45,7 @@ final class ServerAbuseIT {
 
     private static ServerProcess server;
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
 
     /** Randomly changed requests may be valid writes. */

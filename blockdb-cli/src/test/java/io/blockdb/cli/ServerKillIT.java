@@ -13,6 +13,7 @@ import io.blockdb.client.Revision;
 import io.blockdb.client.Row;
 import io.blockdb.client.Scan;
 import io.blockdb.client.Table;
+import io.blockdb.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
  * ones. A write with an unknown outcome that is repeated with its key exists once. {@code -Dblockdb.kill.rounds} makes
  * it longer.
  */
-@Tag("once")
 final class ServerKillIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 3);
     private static final int ROUNDS_SOAK = Integer.getInteger("blockdb.kill.rounds", 100);
@@ -44,10 +44,9 @@ final class ServerKillIT {
     private static final int BATCH_SIZE = 10;
     private static final String VERSIONED = "versioned";
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-cli -am verify -Dit.test=ServerKillIT -Dblockdb.seed=" + seed;
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     @TempDir
     private Path temp;

@@ -26,14 +26,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the packaged server as a new user would, on the JDK that runs the test. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
-@Tag("once")
 final class ServerLauncherIT {
     private static final Path DISTRIBUTION = Path.of(Launched.CLI).getParent().getParent();
     private static final String SERVER =

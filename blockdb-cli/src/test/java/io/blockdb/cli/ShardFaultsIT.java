@@ -13,6 +13,7 @@ import io.blockdb.client.wire.JsonTree;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -58,7 +59,6 @@ import org.junit.jupiter.api.io.TempDir;
  * shards, and other clients count upwards with batches over several shards. No request of those may fail.
  */
 @Timeout(3600)
-@Tag("once")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a second loopback address")
 final class ShardFaultsIT {
     private static final int FOUNDERS = 3;
@@ -80,7 +80,7 @@ final class ShardFaultsIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path temp;
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
     private final HttpClient http = HttpClient.newHttpClient();
     private final Map<ClusterMember, Cable> cables = new LinkedHashMap<>();

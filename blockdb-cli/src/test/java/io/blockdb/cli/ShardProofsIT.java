@@ -10,30 +10,21 @@ import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Commit;
 import io.blockdb.client.Key;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for proofs, with a server that has two shards. */
-@Tag("once")
 class ShardProofsIT {
     @TempDir
     private Path temp;
 
     private CliHarness cli;
     private ShardLayout layout;
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
-    }
 
     private String key(int shard) {
         return IntStream.iterate(0, i -> i + 1)
@@ -60,7 +51,7 @@ class ShardProofsIT {
     @Test
     void provesEveryShard() throws Exception {
         try (LaunchedServer server = LaunchedServer.start(
-                        temp.resolve("db"), "[cluster]\nshards = 2\nraft_port = " + freePort(), freePort());
+                        temp.resolve("db"), "[cluster]\nshards = 2\nraft_port = " + Ports.reserve(), Ports.reserve());
                 BlockDbClient client = BlockDbClient.builder(server.url()).build()) {
             cli = new CliHarness(temp)
                     .unset("BLOCKDB_DATA_DIR")

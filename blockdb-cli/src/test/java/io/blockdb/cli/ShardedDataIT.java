@@ -22,13 +22,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The data commands give the same results on three shards as on a single server. */
-@Tag("once")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class ShardedDataIT {
     private static final int KEYS = 12;

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blockdb.testing.Program;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
@@ -19,16 +19,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Interactive mode on a terminal, which {@code script} of util-linux provides. */
 final class TerminalIT {
-    private static final Path SCRIPT = Path.of("/usr/bin/script");
     private static final int SIGINT = 2;
     private static final String PROMPT = "blockdb>";
 
     @TempDir
     private Path temp;
 
+    private String script;
+
     private Process start(String terminal, String command) throws IOException {
         ProcessBuilder builder = Launched.prepare(
-                SCRIPT.toString(), "-qec", "stty cols 80 rows 24; exec \"$CLI\" -d \"$DIR\" " + command, "/dev/null");
+                script, "-qec", "stty cols 80 rows 24; exec \"$CLI\" -d \"$DIR\" " + command, "/dev/null");
         builder.environment().put("CLI", Launched.CLI);
         builder.environment().put("DIR", temp.resolve("data").toString());
         builder.environment().put("HOME", temp.toString());
@@ -55,8 +56,8 @@ final class TerminalIT {
     }
 
     @BeforeEach
-    void needsATerminalAndCtrlC() throws IOException {
-        assumeTrue(Files.isExecutable(SCRIPT), "needs script of util-linux");
+    void needsATerminalAndCtrlC() throws Exception {
+        script = Program.SCRIPT.require();
         assumeFalse(Launched.isIgnored(SIGINT), "Ctrl-C would end nothing");
     }
 

@@ -3,10 +3,10 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.blockdb.testing.Seed;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,15 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
  * longer.
  */
 @Timeout(600)
-@Tag("once")
 final class TransactionsIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 1);
     private static final int COMMITS = 50;
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-cli -am verify -Dit.test=TransactionsIT -Dblockdb.seed=" + seed;
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     @TempDir
     private Path temp;

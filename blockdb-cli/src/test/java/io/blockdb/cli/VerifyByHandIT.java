@@ -3,8 +3,8 @@ package io.blockdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.blockdb.testing.Program;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,9 +31,9 @@ final class VerifyByHandIT {
 
     @BeforeEach
     void checkTools() throws Exception {
-        for (String tool : List.of("openssl version | grep -q 'OpenSSL 3'", "python3 -c ''", "sha256sum --version")) {
-            assumeTrue(run(tool).equals("0"), "not here: " + tool);
-        }
+        Program.OPENSSL.require();
+        Program.PYTHON.require();
+        Program.SHA256SUM.require();
     }
 
     private static List<Step> steps() throws IOException {

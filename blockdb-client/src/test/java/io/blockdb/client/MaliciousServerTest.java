@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Servers that lie, with or without the ledger's own key. A copy of the database that is written to separately signs
  * another history with the same key. Anybody who controls the server's machine can do that.
  */
-@Tag("once")
 class MaliciousServerTest {
     @TempDir
     private Path temp;

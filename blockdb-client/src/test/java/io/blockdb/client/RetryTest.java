@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.client.Front.Reply;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -197,10 +198,7 @@ class RetryTest {
 
     @Test
     void whatNeverArrivedIsKnownNotToBeWritten() throws Exception {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+        int port = Ports.reserve();
         client = builder("http://127.0.0.1:" + port).build();
         assertThrows(UnreachableException.class, () -> client.put(Key.of("k"), "v"));
         assertTrue(timing.pauses.size() > 5);

@@ -16,30 +16,25 @@ import io.blockdb.proof.SigningKey;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The client with two shards on two members. It knows only the founder's key of shard 0, and asks the other member. */
-@Tag("once")
 @Timeout(300)
 class ShardedClientTest {
     @TempDir
@@ -52,26 +47,13 @@ class ShardedClientTest {
     private Front front;
     private BlockDbClient client;
 
-    /** A port for clients whose port for members is free too. */
-    private static int freePort() throws IOException {
-        for (; ; ) {
-            int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
-            try (ServerSocket clients = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                new ServerSocket(port + 1000, 1, InetAddress.getLoopbackAddress()).close();
-                return clients.getLocalPort();
-            } catch (BindException taken) {
-                Thread.onSpinWait();
-            }
-        }
-    }
-
     private static Server member(String id, Map<String, String> more) throws IOException {
         Map<String, String> settings = new HashMap<>(more);
         settings.putAll(Map.of(
                 "database.data_dir",
                 temp.resolve(id).toString(),
                 "server.port",
-                Integer.toString(freePort()),
+                Integer.toString(Ports.reserveForMember()),
                 "cluster.node_id",
                 id,
                 "cluster.shards",

@@ -21,14 +21,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One member has a fault; the others go on. */
 @Timeout(180)
-@Tag("once")
 class FaultsTest {
     @TempDir
     private Path root;

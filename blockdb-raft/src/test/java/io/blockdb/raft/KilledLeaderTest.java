@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,7 +51,6 @@ class KilledLeaderTest {
 
     /** The followers would wait for an hour, so only the refused connection can start the election. */
     @Test
-    @Tag("once")
     void theElectionDoesNotWaitForItsTimeout() throws IOException {
         try (Members members = new Members(root, "a", "b", "c")) {
             Process leader = process(members, "a");

@@ -10,14 +10,12 @@ import io.blockdb.db.BlockDb;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members that come, go, and come back. */
 @Timeout(180)
-@Tag("once")
 class MemberChangesTest {
     @TempDir
     private Path root;

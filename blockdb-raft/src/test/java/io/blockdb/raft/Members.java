@@ -6,13 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -40,14 +38,8 @@ final class Members implements AutoCloseable {
     /** Draws a port for each name, and starts none. */
     Members(Path root, String... names) throws IOException {
         this.root = root;
-        List<ServerSocket> held = new ArrayList<>();
         for (String name : names) {
-            ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            held.add(socket);
-            ports.put(name, socket.getLocalPort());
-        }
-        for (ServerSocket socket : held) {
-            socket.close();
+            drawPort(name);
         }
     }
 
@@ -60,9 +52,7 @@ final class Members implements AutoCloseable {
 
     /** Gives a member another port. */
     void drawPort(String name) throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            ports.put(name, socket.getLocalPort());
-        }
+        ports.put(name, Ports.reserve());
     }
 
     String address(String name) {

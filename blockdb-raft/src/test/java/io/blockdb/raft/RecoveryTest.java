@@ -26,14 +26,12 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member comes back after a fault, and every write is in the ledger once. */
 @Timeout(180)
-@Tag("once")
 class RecoveryTest {
 
     private static final TableName ACCOUNTS = TableName.of("accounts");

@@ -14,14 +14,12 @@ import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.retry.RetryPolicy;
 import org.apache.ratis.server.RaftServerConfigKeys;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Heartbeats, and clocks that differ. */
 @Timeout(180)
-@Tag("once")
 class TimesTest {
     private static final long HOUR_MICROS = TimeUnit.HOURS.toMicros(1);
 

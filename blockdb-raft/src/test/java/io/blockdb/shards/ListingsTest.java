@@ -10,6 +10,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares scans and searches at random cuts with a sorted map. Each cut has a committed transaction whose parts are open. */
 final class ListingsTest extends WithThreeShards {
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
     private final String which = "-Dblockdb.seed=" + seed;
 

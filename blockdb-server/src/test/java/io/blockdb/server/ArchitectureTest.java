@@ -22,11 +22,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks the server's part of the rules in ARCHITECTURE.md: allowed imports, file sizes and visibility. */
-@Tag("once")
 class ArchitectureTest {
     private static final String ROOT = "io.blockdb.server";
 

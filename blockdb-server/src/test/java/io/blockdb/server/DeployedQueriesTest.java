@@ -2,9 +2,8 @@ package io.blockdb.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.File;
+import io.blockdb.testing.Program;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -48,15 +47,10 @@ class DeployedQueriesTest {
         assertTrue(calls > 3, file);
     }
 
-    /** Runs only if promtool, which is part of Prometheus, is installed. */
     @Test
     void alertsFireWhenTheyShould() throws Exception {
-        boolean there = Pattern.compile(File.pathSeparator)
-                .splitAsStream(System.getenv("PATH"))
-                .anyMatch(folder -> Files.isExecutable(Path.of(folder, "promtool")));
-        assumeTrue(there, "promtool is not installed");
         Process promtool = new ProcessBuilder(
-                        "promtool", "test", "rules", "src/test/prometheus/blockdb-alerts-test.yml")
+                        Program.PROMTOOL.require(), "test", "rules", "src/test/prometheus/blockdb-alerts-test.yml")
                 .redirectErrorStream(true)
                 .start();
         String said = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -2,10 +2,10 @@ package io.blockdb.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockdb.server.config.ConfigReader;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.testing.Program;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -51,7 +51,8 @@ class HttpGuideTest {
 
     @Test
     void pageMatchesTheCode() throws Exception {
-        assumeTrue(isThere("curl --version") && isThere("python3 --version"), "curl or Python is not here");
+        Program.CURL.require();
+        Program.PYTHON.require();
         String page = Files.readString(PAGE);
         StringBuilder rewritten = new StringBuilder();
         Server server = null;
@@ -127,12 +128,6 @@ class HttpGuideTest {
                 .read()
                 .config();
         return Server.start(config);
-    }
-
-    private boolean isThere(String command) throws IOException, InterruptedException {
-        Process process =
-                process(command).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
-        return process.waitFor() == 0;
     }
 
     private ProcessBuilder process(String commands) {

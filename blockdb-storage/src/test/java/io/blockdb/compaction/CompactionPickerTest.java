@@ -5,17 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.manifest.Version;
+import io.blockdb.testing.Seed;
 import java.util.List;
 import java.util.Random;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Invariants of every sequence of flushes and compactions, simulated without files. */
-@Tag("once")
 final class CompactionPickerTest {
     /** 20 entries in each file. */
     private static final CompactionOptions OPTIONS = new CompactionOptions(4, 20 * IndexSimulation.ENTRY_BYTES);

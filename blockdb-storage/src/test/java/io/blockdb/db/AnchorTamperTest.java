@@ -16,14 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Cuts blocks off the end of a ledger, and tampers with the anchors. Each remaining piece of evidence reveals a ledger
  * that was cut. If an anchor was altered, the anchor is reported, not the ledger.
  */
-@Tag("once")
 class AnchorTamperTest {
     private static final Path ROOT = Workload.ROOT;
     private static final Path SEGMENT = ROOT.resolve("ledger/0000000001.seg");

@@ -3,14 +3,15 @@ package io.blockdb.db;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.Signer;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -18,18 +19,23 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Reads a database while a {@link BusyWriter} flushes, compacts and begins segments. */
-@Tag("once")
 @Timeout(1800)
 class BesideWriterTest {
     /** How many segments, flushes and compactions happen at least while others read. */
     private static final int CHANGES = 8;
+
+    /** How often a test reads at least, however fast the writer is. */
+    private static final int ROUNDS = 2;
+
+    /** How many writers and how many readers open the database at least. */
+    private static final int OPENS = 15;
 
     private final Random random = Seed.random();
 
@@ -41,7 +47,7 @@ class BesideWriterTest {
     void readersSeeEveryAnsweredWrite() throws Exception {
         Options unsynced = BusyWriter.options().withWalSyncIntervalMillis(60_000);
         try (BusyWriter writer = BusyWriter.start(directory, unsynced)) {
-            for (int opens = 0; !writer.hasChanged(CHANGES); opens++) {
+            for (int opens = 0; opens < ROUNDS || !writer.hasChanged(CHANGES); opens++) {
                 int answered = writer.answered();
                 try (BlockDb reader =
                         BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {
@@ -56,7 +62,7 @@ class BesideWriterTest {
     void refreshMovesToThePresentAndKeepsSnapshotsAndCursors() throws Exception {
         try (BusyWriter writer = BusyWriter.start(directory, BusyWriter.options());
                 BlockDb reader = BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {
-            while (!writer.hasChanged(CHANGES)) {
+            for (int round = 0; round < ROUNDS || !writer.hasChanged(CHANGES); round++) {
                 Snapshot before = reader.snapshot();
                 try (Cursor cursor = before.cursor(BusyWriter.TABLE, KeyRange.all())) {
                     int expected = count(reader.snapshot());
@@ -102,7 +108,7 @@ class BesideWriterTest {
     void verifyFindsNoDamageWhereThereIsNone() throws Exception {
         try (BusyWriter writer = BusyWriter.start(directory, BusyWriter.options());
                 BlockDb reader = BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {
-            while (!writer.hasChanged(CHANGES)) {
+            for (int round = 0; round < ROUNDS || !writer.hasChanged(CHANGES); round++) {
                 int answered = writer.answered();
                 VerifyReport report = BlockDb.verify(directory, BusyWriter.options(), (done, total, blocks) -> {});
                 assertTrue(report.valid(), report::toString);
@@ -113,12 +119,14 @@ class BesideWriterTest {
         }
     }
 
+    /** The writers go on until enough readers have seen one of their writes, and the readers until enough writers came. */
     @Test
     void writersOpenAndCloseWhileOthersRead() throws Exception {
         AtomicInteger answered = new AtomicInteger(-1);
+        AtomicBoolean enough = new AtomicBoolean();
         BlockDb.open(directory, BusyWriter.options()).close();
         CompletableFuture<Void> writers = CompletableFuture.runAsync(() -> {
-            for (int number = 0; number < 15; number++) {
+            for (int number = 0; !enough.get(); number++) {
                 try (BlockDb db = BlockDb.open(directory, BusyWriter.options())) {
                     db.put(BusyWriter.TABLE, BusyWriter.key(number), BusyWriter.value(number));
                     answered.set(number);
@@ -127,13 +135,20 @@ class BesideWriterTest {
                 }
             }
         });
-        while (!writers.isDone()) {
-            int expected = answered.get();
-            try (BlockDb reader = BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {
-                check(reader, expected);
+        try {
+            for (int reads = 0; reads < OPENS || answered.get() < OPENS; ) {
+                assertFalse(writers.isDone(), "the writers have failed");
+                int expected = answered.get();
+                try (BlockDb reader =
+                        BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {
+                    check(reader, expected);
+                }
+                reads += expected < 0 ? 0 : 1;
             }
+        } finally {
+            enough.set(true);
+            writers.join();
         }
-        writers.join();
     }
 
     private static byte[] valueOf(Cursor cursor) {

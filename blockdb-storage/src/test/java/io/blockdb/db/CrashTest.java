@@ -2,9 +2,9 @@ package io.blockdb.db;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -23,7 +23,6 @@ import org.junit.jupiter.api.Timeout;
  * tests tagged {@code soak} try every one.
  */
 @Timeout(900)
-@Tag("once")
 class CrashTest {
     private static final int ROUNDS = Integer.getInteger("blockdb.crash.rounds", 40);
     private static final long INTERVAL_MILLIS = 3_600_000;

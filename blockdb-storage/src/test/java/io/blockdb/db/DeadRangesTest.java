@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.EntryCursor;
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
 import io.blockdb.db.index.DeadRanges;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.memtable.Memtable;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
-import io.blockdb.base.Seed;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.LevelTable;
@@ -15,6 +14,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.BlockEntry;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.MerkleTree;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,12 +1,11 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Seed;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -16,7 +15,6 @@ import org.junit.jupiter.api.Timeout;
  * written again. Here each sync of a workload fails in turn, and the power fails after the next open.
  */
 @Timeout(600)
-@Tag("once")
 class FailedSyncTest {
     private final Random random = Seed.random();
     private final long seed = random.nextLong();

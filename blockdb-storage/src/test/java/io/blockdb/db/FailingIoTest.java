@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Timeout;
  * {@code soak} tries every one.
  */
 @Timeout(900)
-@Tag("once")
 class FailingIoTest {
     private static final int ROUNDS = Integer.getInteger("blockdb.failure.rounds", 150);
 

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
-import io.blockdb.base.Seed;
 import io.blockdb.db.index.Index;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.FaultRule;
@@ -19,6 +18,7 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.Version;
 import io.blockdb.sstable.SstableFormat;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.EnumSet;
@@ -30,7 +30,6 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -39,7 +38,6 @@ import org.junit.jupiter.api.Timeout;
  * opened again.
  */
 @Timeout(300)
-@Tag("once")
 class FailureOutsideLedgerTest {
     private static final Path INDEX = Workload.ROOT.resolve("index");
     private static final long PATIENCE_NANOS = 120_000_000_000L;

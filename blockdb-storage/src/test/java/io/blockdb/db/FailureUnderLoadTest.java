@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

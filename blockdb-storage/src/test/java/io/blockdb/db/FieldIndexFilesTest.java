@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +16,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The files of indexes: after crashes, after erasures, and when they are damaged. */
@@ -195,7 +194,6 @@ class FieldIndexFilesTest {
 
     /** So many entries go into several files at once, past the memtable. */
     @Test
-    @Tag("once")
     void aLargeTableIsIndexedInFiles() throws IOException {
         Environment memory = options(new MemoryFileSystem()).environment();
         try (BlockDb db = BlockDb.open(

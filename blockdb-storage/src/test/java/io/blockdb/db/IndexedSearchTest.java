@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,14 +17,12 @@ import java.util.Random;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Random queries find the same with indexes as a plain filter over all entries, whatever was overwritten, deleted,
  * expired or erased, now and in the past.
  */
-@Tag("once")
 class IndexedSearchTest {
     private static final TableName TABLE = TableName.of("things");
     private static final List<String> INDEXES =

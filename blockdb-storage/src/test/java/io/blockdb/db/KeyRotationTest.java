@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.db.signing.Signatures;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -21,6 +20,7 @@ import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.SigningKey;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Base64;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
+import io.blockdb.testing.Seed;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.MergingCursor;
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.LevelCursor;
@@ -15,6 +14,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.manifest.Version;
 import io.blockdb.sstable.SharedSstable;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

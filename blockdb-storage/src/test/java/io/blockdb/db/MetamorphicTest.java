@@ -2,14 +2,13 @@ package io.blockdb.db;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs one list of operations with many sets of options. All answers must equal those of a model. {@code
  * -Dblockdb.metamorphic.rounds} runs more.
  */
-@Tag("once")
 class MetamorphicTest {
     private static final int ROUNDS = Integer.getInteger("blockdb.metamorphic.rounds", 2);
     private static final int OPTION_SETS = 5;

@@ -8,13 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
-import io.blockdb.base.Seed;
 import io.blockdb.db.copies.Quarantine;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.ValuePlace;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,11 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Repairs of damaged databases: what is rebuilt, what is taken from a copy, what is refused, and what remains lost. */
-@Tag("once")
 class RepairTest {
     private static final Path COPY = Path.of("/mnt/copy");
     private static final CopyProgress QUIET = (done, total) -> {};

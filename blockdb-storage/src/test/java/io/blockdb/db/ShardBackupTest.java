@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
 import io.blockdb.db.copies.CutBackup;
 import io.blockdb.db.format.BackupFormat;
@@ -12,6 +11,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

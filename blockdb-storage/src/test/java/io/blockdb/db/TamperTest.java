@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Timeout;
  * its reason.
  */
 @Timeout(1800)
-@Tag("once")
 class TamperTest {
     private static final int ROUNDS = Integer.getInteger("blockdb.tamper.rounds", 600);
 

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.locks.DeadlockException;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

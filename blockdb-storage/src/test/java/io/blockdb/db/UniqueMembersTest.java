@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

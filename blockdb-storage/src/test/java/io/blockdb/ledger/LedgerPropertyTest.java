@@ -4,17 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.base.Seed;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random appends, syncs, reads, closes, failures and crashes, compared with a list of blocks. */
-@Tag("once")
 class LedgerPropertyTest {
     private final Random random = Seed.random();
     private MemoryFileSystem fileSystem = new MemoryFileSystem();

@@ -3,8 +3,8 @@ package io.blockdb.locks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
+import io.blockdb.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

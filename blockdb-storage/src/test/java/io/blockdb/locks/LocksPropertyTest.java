@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
 import io.blockdb.locks.LockModel.Asked;
+import io.blockdb.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

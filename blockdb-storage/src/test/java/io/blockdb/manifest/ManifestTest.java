@@ -12,10 +12,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
-import io.blockdb.base.Seed;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
+import io.blockdb.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
+import io.blockdb.testing.Seed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
-import io.blockdb.base.Seed;
+import io.blockdb.testing.Seed;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

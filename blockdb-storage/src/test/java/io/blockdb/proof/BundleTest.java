@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.testing.Program;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -245,10 +245,9 @@ class BundleTest {
 
     @Test
     void pythonAgrees(@TempDir Path temp) throws Exception {
-        assumeTrue(PythonVerifierTest.hasPython(), "no python3");
         List<String> forged = forgeries().stream().map(Forgery::json).toList();
         Process python = new ProcessBuilder(concat(
-                        List.of("python3", "-B", "-c", PYTHON),
+                        List.of(Program.PYTHON.require(), "-B", "-c", PYTHON),
                         keys.stream().map(VerifierKey::toString).toList()))
                 .directory(Path.of("../tools").toFile())
                 .redirectInput(Files.write(temp.resolve("bundles"), concat(valid(), forged))

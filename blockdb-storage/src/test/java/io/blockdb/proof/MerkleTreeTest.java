@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Hash;
-import io.blockdb.base.Seed;
+import io.blockdb.testing.Seed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -3,7 +3,7 @@ package io.blockdb.sstable;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.base.Seed;
+import io.blockdb.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import net.jpountz.xxhash.XXHash64;

@@ -9,11 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
-import io.blockdb.base.Seed;
 import io.blockdb.base.TableName;
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

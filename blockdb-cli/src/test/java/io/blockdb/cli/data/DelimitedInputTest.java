@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.testing.Seed;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,10 +21,9 @@ final class DelimitedInputTest {
             "a", "bc", "\"", "\"\"", ",", "\n", "\r\n", "\r", "\t", "\\", "\\n", "\\t", "ä", "€", "😀", " ", "0",
             "x,y");
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-cli -am test -Dtest=DelimitedInputTest -Dblockdb.seed=" + seed;
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     /** Returns the bytes in parts of random size, as a pipe does. */
     private static final class Dripping extends InputStream {

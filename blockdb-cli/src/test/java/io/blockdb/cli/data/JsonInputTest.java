@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.testing.Seed;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,10 +17,9 @@ final class JsonInputTest {
     private static final List<String> TEXTS =
             List.of("a", "", "{", "}]", "[,", "\\\"", "\\\\", "\\n", "ä€😀", "x: \\\"{\\\"", ", ", "//");
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-cli -am test -Dtest=JsonInputTest -Dblockdb.seed=" + seed;
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     private static JsonInput open(String text) {
         return new JsonInput(new ByteArrayInputStream(text.getBytes(UTF_8)));

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.KeySet;
 import io.blockdb.cli.data.OperationLine;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -19,10 +20,9 @@ import org.junit.jupiter.api.Test;
 
 /** Compares UTF-8 checks and JSON escapes with the JDK and Jackson. */
 final class ByteTextTest {
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
+    private final long seed = Seed.value();
     private final Random random = new Random(seed);
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-cli -am test -Dtest=ByteTextTest -Dblockdb.seed=" + seed;
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     private static boolean isUtf8(byte[] bytes) {
         try {

@@ -11,6 +11,7 @@ import io.blockdb.db.LedgerEntries;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.server.feed.WatchRefusedException.Reason;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,9 +40,8 @@ final class ResumeTest {
     private static final int WRITERS = 3;
     private static final int BATCHES = 100;
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-server -am test -Dtest=ResumeTest -Dblockdb.seed=" + seed;
+    private final long seed = Seed.value();
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     @TempDir
     Path directory;

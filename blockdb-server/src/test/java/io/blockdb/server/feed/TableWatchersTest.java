@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.testing.Seed;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -17,9 +18,8 @@ import org.junit.jupiter.api.Test;
 final class TableWatchersTest {
     private static final TableName TABLE = TableName.of("t");
 
-    private final long seed = Long.getLong("blockdb.seed", System.nanoTime());
-    private final String reproduce =
-            "reproduce with: mvn -pl blockdb-server -am test -Dtest=TableWatchersTest -Dblockdb.seed=" + seed;
+    private final long seed = Seed.value();
+    private final String reproduce = "-Dblockdb.seed=" + seed;
 
     private static final class Nobody implements Watcher.Owner {
         @Override

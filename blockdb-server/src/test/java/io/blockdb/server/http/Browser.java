@@ -1,9 +1,7 @@
 package io.blockdb.server.http;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
+import io.blockdb.testing.Program;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -42,10 +40,8 @@ final class Browser implements AutoCloseable {
 
     /** Starts a browser. The test is skipped if there is none on the PATH. */
     Browser(Path directory) throws Exception {
-        String program = onPath("chromium", "chromium-browser", "google-chrome");
-        assumeTrue(program != null, "no chromium is on the PATH");
         process = new ProcessBuilder(
-                        program,
+                        Program.CHROMIUM.require(),
                         "--headless=new",
                         "--no-sandbox", // which root needs; the pages are this server's own
                         "--disable-gpu",
@@ -75,17 +71,6 @@ final class Browser implements AutoCloseable {
         for (String domain : List.of("Page", "Runtime", "Log", "DOM")) {
             call(domain + ".enable", Map.of());
         }
-    }
-
-    private static @Nullable String onPath(String... names) {
-        for (String name : names) {
-            for (String directory : System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1)) {
-                if (Files.isExecutable(Path.of(directory, name))) {
-                    return Path.of(directory, name).toString();
-                }
-            }
-        }
-        return null;
     }
 
     private String address() throws IOException {

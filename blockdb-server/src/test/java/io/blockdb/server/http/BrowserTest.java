@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  * pictures of the pages.
  */
 @Timeout(120)
-@Tag("once")
 class BrowserTest {
     private static final Path SAMPLE =
             Path.of("../docs/verify-by-hand").toAbsolutePath().normalize();

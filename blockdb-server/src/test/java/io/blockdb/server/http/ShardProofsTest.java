@@ -34,12 +34,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bundles and the checkpoints of all ledgers, from running servers. */
-@Tag("once")
 class ShardProofsTest {
     private static final String CHECKPOINTS = "/api/v1/ledger/checkpoints";
     private static final TableName TABLE = TableName.of("t");

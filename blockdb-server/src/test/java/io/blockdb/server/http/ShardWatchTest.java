@@ -12,13 +12,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The live feed of a cluster with shards, over HTTP. */
-@Tag("once")
 @Timeout(400)
 class ShardWatchTest {
     private static final int SHARDS = 4;

@@ -5,10 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
@@ -103,21 +100,8 @@ final class ShardedServers implements AutoCloseable {
         all.putAll(more);
         all.put("cluster.shards", Integer.toString(shards));
         all.put("cluster.node_id", "node" + members.size());
-        all.putIfAbsent("server.port", Integer.toString(freePorts()));
+        all.putIfAbsent("server.port", Integer.toString(Ports.reserveForMember()));
         members.add(new RunningServer(directory(members.size()), all));
-    }
-
-    /** A port for clients whose port for members is free too. Both lie below those that the system gives to connections. */
-    private static int freePorts() throws IOException {
-        for (; ; ) {
-            int port = ThreadLocalRandom.current().nextInt(10_000, 30_000);
-            try (ServerSocket clients = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-                new ServerSocket(port + 1000, 1, InetAddress.getLoopbackAddress()).close();
-                return clients.getLocalPort();
-            } catch (BindException taken) {
-                Thread.onSpinWait();
-            }
-        }
     }
 
     @Override

@@ -9,9 +9,9 @@ import io.blockdb.server.config.Exposure;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.tls.Identity;
 import io.blockdb.server.security.tls.TlsException;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -65,13 +65,8 @@ class MemberCertificatesTest {
 
     @Test
     void membersFormAClusterAndStrangersGetNoAnswer() throws Exception {
-        int first;
-        int second;
-        try (ServerSocket one = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                ServerSocket two = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            first = one.getLocalPort();
-            second = two.getLocalPort();
-        }
+        int first = Ports.reserve();
+        int second = Ports.reserve();
         try (MemberNode a = start(settings("a", "member", first, "b:127.0.0.1:1:" + second));
                 MemberNode b = start(settings("b", "member", second, "a:127.0.0.1:1:" + first))) {
             a.awaitOpen();

@@ -6,11 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
-import io.blockdb.server.config.Peer;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -19,12 +16,10 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code CLUSTERJOIN} on single servers, beside a cluster of two. */
-@Tag("once")
 class ClusterJoinTest {
     /** Below the ports that the system gives to clients. */
     private static int nextPort = ThreadLocalRandom.current().nextInt(20_000, 28_000);
@@ -70,7 +65,7 @@ class ClusterJoinTest {
             assertTrue(bystander.isClosed(), "a login does not carry over to another ledger");
             assertEquals("\"of the cluster\"", ask(server, "GET", "old"));
             assertEquals("+OK", ask(server, "CLUSTERJOIN", cluster));
-            assertError("already in a cluster", ask(server, "CLUSTERJOIN", "127.0.0.1:" + freePort()));
+            assertError("already in a cluster", ask(server, "CLUSTERJOIN", "127.0.0.1:" + Ports.reserveForMember()));
         }
         try (RedisFixture server = RedisFixture.start(data, settings)) {
             assertEquals("+OK", ask(server, "SET", "new", "of the third"));
@@ -159,18 +154,7 @@ class ClusterJoinTest {
     }
 
     private static Map<String, String> settings(String name) throws IOException {
-        return new HashMap<>(Map.of("cluster.node_id", name, "server.port", Integer.toString(freePort())));
-    }
-
-    /** A free port whose port for members is free too. */
-    private static int freePort() throws IOException {
-        int port = nextPort++;
-        try {
-            new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
-            new ServerSocket(Peer.raftPort(port), 1, InetAddress.getLoopbackAddress()).close();
-            return port;
-        } catch (BindException taken) {
-            return freePort();
-        }
+        return new HashMap<>(
+                Map.of("cluster.node_id", name, "server.port", Integer.toString(Ports.reserveForMember())));
     }
 }

@@ -1,9 +1,10 @@
 package io.blockdb.server.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.File;
+import io.blockdb.testing.Ports;
+import io.blockdb.testing.Program;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Files;
@@ -43,12 +44,11 @@ class OracleTest {
 
     @Test
     void answersAsRedisDoes() throws Exception {
-        assumeTrue(isInstalled(), "redis-server is not on the PATH: install Debian's package redis-server");
-        long seed = Long.getLong("blockdb.seed", new Random().nextLong());
+        long seed = Seed.value();
         random = new Random(seed);
-        int port = RedisFixture.freePort();
+        int port = Ports.reserve();
         Process redis = new ProcessBuilder(
-                        "redis-server",
+                        Program.REDIS_SERVER.require(),
                         "--port",
                         "" + port,
                         "--bind",
@@ -84,11 +84,6 @@ class OracleTest {
                 redis.destroyForcibly();
             }
         }
-    }
-
-    private static boolean isInstalled() {
-        return Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
-                .anyMatch(directory -> Files.isExecutable(Path.of(directory, "redis-server")));
     }
 
     private RespClient connect(int port, Process redis) throws IOException, InterruptedException {

@@ -2,17 +2,14 @@ package io.blockdb.server.redis;
 
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
 /** A server on a free loopback port that speaks the protocol of Redis. */
 final class RedisFixture implements AutoCloseable {
-    private static final int ATTEMPTS = 20;
-
     private final Server server;
     private final int port;
 
@@ -26,24 +23,9 @@ final class RedisFixture implements AutoCloseable {
         Map<String, String> all = new HashMap<>(settings);
         all.put("database.data_dir", directory.toString());
         all.putIfAbsent("server.port", "0");
-        for (int attempt = 1; ; attempt++) {
-            int port = freePort();
-            all.put("redis.port", Integer.toString(port));
-            try {
-                return new RedisFixture(Server.start(ServerConfig.of(all)), port);
-            } catch (IOException e) {
-                // Somebody else may have taken the port.
-                if (attempt == ATTEMPTS || !String.valueOf(e.getMessage()).contains("redis.port")) {
-                    throw e;
-                }
-            }
-        }
-    }
-
-    static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
+        int port = Ports.reserve();
+        all.put("redis.port", Integer.toString(port));
+        return new RedisFixture(Server.start(ServerConfig.of(all)), port);
     }
 
     int port() {

@@ -17,12 +17,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests who may do what over the Redis protocol, with the principals of the database. */
-@Tag("once")
 class RedisSecurityTest {
     private static final int ROUNDS = 1000;
     private static final String WRONG = "-WRONGPASS invalid username-password pair or user is disabled.";

@@ -1,0 +1,85 @@
+package io.blockdb.testing;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+
+/**
+ * A program that some tests need and that Maven cannot install. Without it such a test is skipped, and the build says
+ * so at its end. If the variable {@value #REQUIRED} is set, as in continuous integration, the test fails instead.
+ * {@code .ci/run} installs each of these programs.
+ */
+public enum Program {
+    CHROMIUM("chromium", List.of("chromium", "chromium-browser", "google-chrome"), "--version"),
+    CURL("curl", List.of("curl"), "--version"),
+    GIT("git", List.of("git"), "--version"),
+    /** Old versions cannot check Ed25519 signatures as a browser does. */
+    NODE("nodejs", List.of("node"), "-e", "require('crypto').webcrypto.subtle.generateKey('Ed25519', false, ['sign'])"),
+    /** Version 3 is the first that has this list, and the first that checks Ed25519 signatures of files. */
+    OPENSSL("openssl", List.of("openssl"), "list", "-providers"),
+    PROMTOOL("prometheus", List.of("promtool"), "--version"),
+    PYTHON("python3", List.of("python3"), "-c", "import sys; sys.exit(sys.version_info < (3, 8))"),
+    REDIS_SERVER("redis-server", List.of("redis-server"), "--version"),
+    /** The one of util-linux. That of BSD has other options. */
+    SCRIPT("bsdutils", List.of("script"), "--version"),
+    SHA256SUM("coreutils", List.of("sha256sum"), "--version");
+
+    private static final String REQUIRED = "BLOCKDB_REQUIRE_PROGRAMS";
+
+    private final String debianPackage;
+
+    @SuppressWarnings("ImmutableEnumChecker") // made by List.of
+    private final List<String> names;
+
+    @SuppressWarnings("ImmutableEnumChecker") // made by List.of
+    private final List<String> trial;
+
+    /** @param trial arguments with which a suitable version of the program succeeds */
+    Program(String debianPackage, List<String> names, String... trial) {
+        this.debianPackage = debianPackage;
+        this.names = names;
+        this.trial = List.of(trial);
+    }
+
+    /** Returns the path of the program, or ends the test. */
+    public String require() throws IOException, InterruptedException {
+        return require(System.getenv().getOrDefault("PATH", ""), System.getenv(REQUIRED) != null);
+    }
+
+    String require(String searchPath, boolean required) throws IOException, InterruptedException {
+        Path found = find(searchPath);
+        if (found != null && works(found)) {
+            return found.toString();
+        }
+        String reason = (found == null ? names.get(0) + " is not on the PATH" : found + " is too old or does not work")
+                + ". On Debian or Ubuntu, run: apt-get install " + debianPackage;
+        if (required) {
+            throw new AssertionError(reason + " (this test may not be skipped, because " + REQUIRED + " is set)");
+        }
+        return Assumptions.abort(reason);
+    }
+
+    private @Nullable Path find(String searchPath) {
+        for (String name : names) {
+            for (String directory : searchPath.split(File.pathSeparator, -1)) {
+                Path candidate = Path.of(directory, name);
+                if (Files.isRegularFile(candidate) && Files.isExecutable(candidate)) {
+                    return candidate;
+                }
+            }
+        }
+        return null;
+    }
+
+    private boolean works(Path program) throws IOException, InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(program.toString())
+                .redirectErrorStream(true)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD);
+        builder.command().addAll(trial);
+        return builder.start().waitFor() == 0;
+    }
+}

@@ -1,0 +1,53 @@
+package io.blockdb.testing;
+
+import java.nio.file.Path;
+import java.util.Random;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * Random numbers for repeatable tests. The seed is new in every run unless {@code -Dblockdb.seed} sets it, and a
+ * failing test prints the command that repeats it. JUnit finds this class through META-INF/services, so a test only has
+ * to call {@link #random}.
+ *
+ * <p>Threading: call it on the test's own thread.
+ */
+public final class Seed implements AfterEachCallback {
+    private static final String PROPERTY = "blockdb.seed";
+
+    /** The seed of the running test. */
+    private static final ThreadLocal<Long> DRAWN = new ThreadLocal<>();
+
+    /** Called by JUnit. */
+    public Seed() {}
+
+    /** The seed of this test. */
+    public static long value() {
+        Long seed = DRAWN.get();
+        if (seed == null) {
+            seed = Long.getLong(PROPERTY, new Random().nextLong());
+            DRAWN.set(seed);
+        }
+        return seed;
+    }
+
+    /** A generator with the seed of this test; a second call within the same test gives an equal generator. */
+    public static Random random() {
+        return new Random(value());
+    }
+
+    @Override
+    public void afterEach(ExtensionContext context) {
+        Long seed = DRAWN.get();
+        DRAWN.remove();
+        if (seed != null && context.getExecutionException().isPresent()) {
+            String type = context.getRequiredTestClass().getSimpleName();
+            String test = type + "#" + context.getRequiredTestMethod().getName();
+            // Maven runs the tests of a module in its folder.
+            Path module = Path.of("").toAbsolutePath().getFileName();
+            String goal = type.endsWith("IT") ? "verify -Dit.test=" : "test -Dtest=";
+            System.err.println("reproduce with: mvn -am -pl " + module + " " + goal + test
+                    + (Sample.isFull() ? " -Pfull" : "") + " -D" + PROPERTY + "=" + seed);
+        }
+    }
+}

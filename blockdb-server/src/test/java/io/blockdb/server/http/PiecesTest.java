@@ -67,9 +67,13 @@ class PiecesTest {
         Pieces pieces = new Pieces();
         pieces.write(new byte[5 << 20], 0, 5 << 20);
         Pieces.Stream stream = pieces.stream();
-        while (stream.available() > 0) {
-            assertTrue(stream.next(Integer.MAX_VALUE).array().length <= Pieces.PIECE);
+        for (int left = 5 << 20; left > 0; ) {
+            ByteBuffer part = stream.next(Integer.MAX_VALUE);
+            assertTrue(part.hasRemaining(), left + " bytes are missing");
+            assertTrue(part.array().length <= Pieces.PIECE);
+            left -= part.remaining();
         }
+        assertEquals(0, stream.available());
     }
 
     @Test

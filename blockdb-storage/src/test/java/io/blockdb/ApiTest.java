@@ -1,0 +1,18 @@
+package io.blockdb;
+
+import io.blockdb.ledger.DiskFullException;
+import io.blockdb.locks.DeadlockException;
+import io.blockdb.testing.ApiCheck;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The engine offers all that its releases have offered. */
+class ApiTest {
+    @Test
+    void offersWhatTheListsSay() throws Exception {
+        ApiCheck.check(
+                List.of("io.blockdb.access", "io.blockdb.base", "io.blockdb.db", "io.blockdb.proof"),
+                DeadlockException.class,
+                DiskFullException.class);
+    }
+}

@@ -50,6 +50,10 @@ public final class Watch implements AutoCloseable {
 
     private @Nullable String lastEventId;
     private long lastHeard;
+
+    /** Whether attempts have failed since the server was last heard. The patience counts from the first of them. */
+    private boolean failing;
+
     private volatile @Nullable EventStream stream;
     private volatile @Nullable CompletableFuture<Boolean> pausing;
     private volatile boolean closed;
@@ -140,7 +144,7 @@ public final class Watch implements AutoCloseable {
     }
 
     private @Nullable Change received(ServerEvent event) throws IOException, InterruptedException {
-        backoff.reset();
+        failing = false;
         lastHeard = transport.timing().nanoTime();
         switch (event.type()) {
             case ServerEvent.PLACE -> lastEventId = event.id();
@@ -175,6 +179,7 @@ public final class Watch implements AutoCloseable {
     private void checkHeard(EventStream open) throws IOException {
         long now = transport.timing().nanoTime();
         if (open.wasHeardOf()) {
+            failing = false;
             lastHeard = now;
         } else if (now - lastHeard >= request.silenceMax().toNanos()) {
             throw new IOException(
@@ -255,9 +260,12 @@ public final class Watch implements AutoCloseable {
     }
 
     private void pause(@Nullable Duration atLeast, BlockDbClientException reason) throws InterruptedException {
-        Duration pause = backoff.next(atLeast);
-        if (pause == null) {
+        if (!failing) {
             backoff.reset();
+        }
+        Duration pause = backoff.next(atLeast);
+        failing = pause != null;
+        if (pause == null) {
             throw reason;
         }
         CompletableFuture<Boolean> passed = new CompletableFuture<>();

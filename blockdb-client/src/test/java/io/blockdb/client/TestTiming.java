@@ -6,13 +6,17 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A clock that advances only when the client pauses. Pauses end at once. */
+/** A clock that advances only when the client pauses or a test says so. Pauses end at once. */
 final class TestTiming implements Timing {
     private final AtomicLong now = new AtomicLong();
     private final AtomicInteger keys = new AtomicInteger();
 
     /** The pauses that the client made. */
     final List<Duration> pauses = new CopyOnWriteArrayList<>();
+
+    void advance(Duration time) {
+        now.addAndGet(time.toNanos());
+    }
 
     @Override
     public long nanoTime() {

@@ -13,9 +13,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -23,14 +23,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** A watch resumes where it was interrupted, without gaps or duplicates. */
+@Timeout(120)
 class WatchTest {
     private static final Duration SOON = Duration.ofSeconds(60);
+    private static final Duration LONGER_THAN_PATIENCE = Duration.ofHours(1);
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final BlockingQueue<Connection> script = new LinkedBlockingQueue<>();
-    private final List<String> asked = new ArrayList<>();
+    private final List<String> asked = new CopyOnWriteArrayList<>();
     private final TestTiming timing = new TestTiming();
     private HttpServer server;
     private BlockDbClient client;
@@ -46,10 +49,10 @@ class WatchTest {
         server.setExecutor(threads);
         server.createContext("/", exchange -> {
             try (exchange) {
-                synchronized (asked) {
-                    asked.add(exchange.getRequestURI() + " "
-                            + exchange.getRequestHeaders().getFirst("Last-Event-ID"));
-                }
+                asked.add(exchange.getRequestURI() + " "
+                        + exchange.getRequestHeaders().getFirst("Last-Event-ID"));
+                // The JDK's client could reuse a connection that it is closing, and would then ask twice.
+                exchange.getResponseHeaders().set("Connection", "close");
                 script.take().run(exchange);
             } catch (Exception e) {
                 throw new IOException(e);
@@ -223,24 +226,34 @@ class WatchTest {
     @Test
     void silenceIsALostConnection() throws Exception {
         CountDownLatch over = new CountDownLatch(1);
-        // On a slow machine the client may give up the first connection before its entry arrives. The entry is then
-        // sent again.
-        for (int i = 0; i < 100; i++) {
-            script.add(exchange -> {
-                boolean first = exchange.getRequestHeaders().getFirst("Last-Event-ID") == null;
-                events(entry(first ? 1 : 2)).run(exchange);
-                over.await();
-            });
-        }
-        client.close();
-        // Uses the real clock, because the silence is measured in real time.
-        client = BlockDbClient.builder("http://127.0.0.1:" + server.getAddress().getPort())
-                .build();
-        try (Watch watch = client.watch(WatchRequest.of("t").silenceMax(Duration.ofMillis(100)))) {
+        script.add(exchange -> {
+            events(entry(1)).run(exchange);
+            over.await();
+        });
+        script.add(events(entry(2)));
+        try (Watch watch = client.watch(WatchRequest.of("t").silenceMax(LONGER_THAN_PATIENCE))) {
             assertEquals(1, watch.next().sequence());
+            timing.advance(LONGER_THAN_PATIENCE.minusNanos(1));
+            assertNull(watch.poll(Duration.ZERO));
+            assertEquals(List.of(), timing.pauses);
+            do {
+                timing.advance(LONGER_THAN_PATIENCE);
+                assertNull(watch.poll(Duration.ZERO));
+            } while (timing.pauses.isEmpty());
             assertEquals(2, watch.next().sequence());
         } finally {
             over.countDown();
+        }
+    }
+
+    @Test
+    void patienceBeginsWhenTheConnectionIsLost() throws Exception {
+        script.add(events(entry(1)));
+        script.add(events(entry(2)));
+        try (Watch watch = client.watch(WatchRequest.of("t"))) {
+            assertEquals(1, watch.next().sequence());
+            timing.advance(LONGER_THAN_PATIENCE);
+            assertEquals(2, watch.next().sequence());
         }
     }
 

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,7 +22,7 @@ final class ClockWatch {
     private final String nodeId;
     private final long maxMillis;
     private final Group group;
-    private final Supplier<List<MemberStatus>> members;
+    private final Membership membership;
     private final Executor workers;
     private final AtomicBoolean looking = new AtomicBoolean();
 
@@ -31,15 +30,12 @@ final class ClockWatch {
     private volatile String warning = "";
     private volatile boolean wrong;
 
-    /**
-     * @param maxMillis how much clocks may differ
-     * @param members asks all members for their time
-     */
-    ClockWatch(String nodeId, long maxMillis, Group group, Supplier<List<MemberStatus>> members, Executor workers) {
+    /** @param maxMillis how much clocks may differ */
+    ClockWatch(String nodeId, long maxMillis, Group group, Membership membership, Executor workers) {
         this.nodeId = nodeId;
         this.maxMillis = maxMillis;
         this.group = group;
-        this.members = members;
+        this.membership = membership;
         this.workers = workers;
     }
 
@@ -71,7 +67,7 @@ final class ClockWatch {
     private void look() {
         List<Long> offsets = new ArrayList<>();
         List<String> different = new ArrayList<>();
-        List<MemberStatus> all = members.get();
+        List<MemberStatus> all = membership.members();
         for (MemberStatus member : all) {
             if (member.reachable()) {
                 long offset = member.clockOffsetMillis();
@@ -93,7 +89,7 @@ final class ClockWatch {
         warning = found;
         if (wrong && group.leads()) {
             try {
-                group.handOver();
+                membership.handOver();
             } catch (IOException e) {
                 LOG.warn("{} has a wrong clock and cannot hand over the lead yet: {}", nodeId, e.getMessage());
             }

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The thread that sends to a follower misses no new entry. In Ratis it misses one that comes just before it sleeps.
  *   <li>A follower that fetches blocks is asked now and then whether it is done. Ratis itself asks without a pause.
  *   <li>The time between heartbeats can be set.
+ *   <li>The leader checks with each message whether a new member has caught up. If that member lacks no entry, Ratis itself
+ *       checks only after an election timeout.
  *   <li>A follower that lost entries after it had confirmed them gets them again. Ratis itself sends what follows the confirmed ones,
  *       and the follower refuses that again and again.
  *   <li>A follower that is busy with many entries gets heartbeats only when they are due. Ratis itself sends one for each new entry of
@@ -214,6 +216,9 @@ public final class CommitPushRpc implements RpcType {
         @Override
         public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
                 throws RaftLogIOException {
+            if (getLeaderState().isFollowerBootstrapping(getFollower())) {
+                getLeaderState().onFollowerSuccessAppendEntries(getFollower());
+            }
             if (heartbeat && getHeartbeatWaitTimeMs() > 0) {
                 return null;
             }

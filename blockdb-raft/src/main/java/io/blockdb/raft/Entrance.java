@@ -138,9 +138,13 @@ final class Entrance {
             try {
                 if (group.id() == null) {
                     take(decide());
-                } else if (hasMajority()) {
-                    catchUp();
-                    return;
+                }
+                if (group.id() != null) {
+                    leadIfAlone();
+                    if (hasMajority()) {
+                        catchUp();
+                        return;
+                    }
                 }
             } catch (IOException | ExecutionException | TimeoutException e) {
                 Throwable cause = e instanceof ExecutionException && e.getCause() != null ? e.getCause() : e;
@@ -161,6 +165,13 @@ final class Entrance {
 
     private static void pause() {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
+    }
+
+    /** The only member of a group has nobody to hear from, so it need not wait for the election timeout. */
+    private void leadIfAlone() throws IOException {
+        if (group.peers().stream().map(RaftPeer::getId).toList().equals(List.of(self.getId()))) {
+            group.standForElection(self.getId());
+        }
     }
 
     /** Whether a majority of the servers has joined the cluster that this one has formed. */

@@ -2,13 +2,15 @@ package io.blockdb.raft;
 
 import io.blockdb.raft.MemberService.Submitted;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
@@ -22,6 +24,8 @@ import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -271,11 +275,21 @@ final class Group {
                 .build();
     }
 
-    /** Hands the lead to another member, if this one has it and there is another. */
-    void handOver() throws IOException {
-        if (leads() && peers().size() > 1) {
-            handOver(new ArrayList<>(peers()));
+    /** Makes this member a candidate now, unless a newer term has begun. A leader sends the same request to hand over. */
+    void standForElection(RaftPeerId formerLeader) throws IOException {
+        RaftServer.Division division = division();
+        if (division == null || !division.getInfo().isFollower()) {
+            return;
         }
+        TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+        server().startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(formerLeader.toByteString())
+                        .setReplyId(division.getId().toByteString())
+                        .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
+                                division.getMemberId().getGroupId())))
+                .setLeaderLastEntry(last == null ? TermIndexProto.getDefaultInstance() : last.toProto())
+                .build());
     }
 
     /** Hands the lead to the first of these members that takes it. */

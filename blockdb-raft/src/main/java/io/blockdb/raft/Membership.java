@@ -273,6 +273,28 @@ final class Membership {
     // ---- Changing, on the leader
 
     /**
+     * Hands the lead to another member, if this one has it and another one answers. Ratis would wait for seconds for a
+     * member that has just stopped.
+     */
+    void handOver() throws IOException {
+        IOException failure = null;
+        for (RaftPeer follower : group.followers()) {
+            try {
+                MemberInfo info = group.isLost(follower) ? null : ask(follower.getAddress(), STATUS_MILLIS);
+                if (info != null && info.group() != null && group.leads()) {
+                    group.handOver(List.of(follower));
+                    return;
+                }
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    /**
      * Adds or removes a member. Returns when the change is committed. Removing a member that is gone already succeeds, because the
      * request may be repeated.
      *
@@ -292,7 +314,7 @@ final class Membership {
             }
             requireMajorityWithout(peers, known);
             if (group.isSelf(known)) {
-                group.handOver();
+                handOver();
                 throw new IOException("'" + change.nodeId() + "' has handed over the lead");
             }
             next.remove(known);

@@ -105,7 +105,7 @@ public final class RaftMember implements AutoCloseable {
                 proposer,
                 () -> options.environment().fileSystem().usableSpace(config.directory()));
         this.clocks = new ClockWatch(
-                config.nodeId(), config.times().maxClockSkew().toMillis(), group, membership::members, threads.workers);
+                config.nodeId(), config.times().maxClockSkew().toMillis(), group, membership, threads.workers);
         this.purge = new LogPurge(group, proposer, () -> stateMachine, threads.workers);
         this.erasures = new Erasures(
                 group, channels, threads.workers, () -> openDatabase().engine(), () -> stateMachine, purge);
@@ -568,7 +568,7 @@ public final class RaftMember implements AutoCloseable {
     void stopServing() {
         entrance.stop("this server is stopping");
         try {
-            group.handOver();
+            membership.handOver();
         } catch (IOException e) {
             LOG.info("no other member took the lead; they elect a leader once this member has stopped");
             LOG.debug("handing over failed", e);

@@ -11,13 +11,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.util.ProtoUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,21 +73,8 @@ final class Succession {
         if (leader == null || !refusesConnections(leader.getAddress()) || !isBestCandidate(division, leader)) {
             return;
         }
-        TermIndex last = division.getRaftLog().getLastEntryTermIndex();
-        if (last == null) {
-            return;
-        }
         LOG.info("the process of the leader {} has ended; this member starts an election", Group.nodeId(id));
-        // A leader sends this request to hand over. Ratis ignores it if a newer term has begun.
-        division.getRaftServer()
-                .startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
-                        .setServerRequest(RaftRpcRequestProto.newBuilder()
-                                .setRequestorId(id.toByteString())
-                                .setReplyId(division.getId().toByteString())
-                                .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(
-                                        division.getMemberId().getGroupId())))
-                        .setLeaderLastEntry(last.toProto())
-                        .build());
+        group.standForElection(id);
     }
 
     private boolean refusesConnections(String address) {

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.ReadOnlyException;
 import io.blockdb.io.Environment;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -45,9 +47,19 @@ class TimesTest {
             Members.await(
                     "another one leads",
                     () -> !wrong.isLeader() && !members.leader().equals("a"));
-            members.database("a").put(Members.bytes("key"), Members.bytes("v"));
-            assertTrue(members.member("b").members().stream()
-                    .anyMatch(member -> member.nodeId().equals("a") && member.clockOffsetMillis() > 3_000_000));
+            // It may win a later election and hand over again, which leaves the outcome of a write unknown.
+            Members.await("a takes a write", () -> {
+                try {
+                    members.database("a").put(Members.bytes("key"), Members.bytes("v"));
+                    return true;
+                } catch (OutcomeUnknownException | ReadOnlyException e) {
+                    return false;
+                }
+            });
+            Members.await(
+                    "b lists the difference",
+                    () -> members.member("b").members().stream()
+                            .anyMatch(member -> member.nodeId().equals("a") && member.clockOffsetMillis() > 3_000_000));
             members.assertIdentical();
         }
     }
@@ -87,10 +99,13 @@ class TimesTest {
         }
     }
 
-    /** Ratis itself sends a heartbeat after half of the election timeout: here, 40 of them would take 120 seconds. */
+    /**
+     * Ratis itself sends a heartbeat after half of the election timeout, which is far beyond the limit of this test. The
+     * cluster also forms without waiting for that timeout.
+     */
     @Test
     void theLeaderSendsHeartbeatsAsOftenAsAsked() throws IOException {
-        MemberTimes times = new MemberTimes(Duration.ofMillis(20), Duration.ofSeconds(6), Duration.ofSeconds(1));
+        MemberTimes times = new MemberTimes(Duration.ofMillis(20), Duration.ofHours(1), Duration.ofSeconds(1));
         try (Members members = new Members(root, "a", "b")) {
             for (String name : List.of("a", "b")) {
                 members.start(members.config(name, members.peersOf(name), false).withTimes(times));
@@ -98,20 +113,15 @@ class TimesTest {
             members.database("a");
             members.database("b");
             Group leader = members.member(members.leader()).group();
-            RaftPeer follower = leader.peers().stream()
-                    .filter(peer -> !Group.nodeId(peer.getId()).equals(leader.leaderId()))
-                    .findFirst()
-                    .orElseThrow();
-            long[] last = {0};
-            int[] beats = {0};
-            Members.await("40 heartbeats", () -> {
-                long silence = leader.silenceMillis(follower);
-                if (silence < last[0]) {
-                    beats[0]++;
-                }
-                last[0] = silence;
-                return beats[0] >= 40;
-            });
+            RaftPeer follower = leader.followers().iterator().next();
+            // Far more than the few entries that new members write.
+            for (int beat = 0; beat < 40; beat++) {
+                long begin = System.nanoTime();
+                Members.await("heartbeat " + beat, () -> {
+                    long waited = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
+                    return leader.silenceMillis(follower) < waited;
+                });
+            }
         }
     }
 }

@@ -12,6 +12,11 @@
   <name>BlockDB client</name>
   <description>A client of the server that retries safely and verifies what it is told.</description>
 
+  <properties>
+    <!-- These tests often wait for servers, so a third JVM fills the two cores. -->
+    <forkCount>3</forkCount>
+  </properties>
+
   <dependencies>
     <!-- The client uses only the packages base and proof, which need nothing but the JDK. -->
     <dependency>

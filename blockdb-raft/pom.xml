@@ -12,6 +12,11 @@
   <name>BlockDB raft</name>
   <description>Replication of the ledger by Apache Ratis.</description>
 
+  <properties>
+    <!-- These tests often wait for servers, so a third JVM fills the two cores. -->
+    <forkCount>3</forkCount>
+  </properties>
+
   <dependencies>
     <!-- Ratis brings these classes in ratis-thirdparty-misc; a second copy would be on the class path. -->
     <dependency>

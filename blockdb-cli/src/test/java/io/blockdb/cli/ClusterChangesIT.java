@@ -14,12 +14,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Packaged servers join and leave a cluster while clients write, and no request of a client fails. */
 @Timeout(300)
+@Tag("full")
 final class ClusterChangesIT {
     private static final int WRITERS = 4;
 

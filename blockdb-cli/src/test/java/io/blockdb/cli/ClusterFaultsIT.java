@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * least the highest one that was acknowledged or read before.
  */
 @Timeout(1800)
+@Tag("full")
 final class ClusterFaultsIT {
 
     private static final int MEMBERS = 3;

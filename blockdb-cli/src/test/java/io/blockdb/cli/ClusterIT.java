@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,6 +123,7 @@ final class ClusterIT {
 
     /** An operator can prove an erasure: the value is in no file of any member, also of one that was away. */
     @Test
+    @Tag("full")
     void anErasedValueIsInNoFileOfAnyMember() throws Exception {
         List<ClusterMember> members = ClusterMember.prepare(3, temp);
         try {

@@ -119,8 +119,7 @@ final class ClusterMember implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(log().toFile());
         builder.command().addAll(List.of(arguments));
-        // The second compiler would take half of the processor time of these short lives.
-        builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m -XX:MaxDirectMemorySize=512m -XX:TieredStopAtLevel=1");
+        builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m -XX:MaxDirectMemorySize=512m " + Launched.SHORT_LIFE);
         process = builder.start();
     }
 

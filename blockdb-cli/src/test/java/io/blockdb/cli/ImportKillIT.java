@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills an import with SIGKILL at random moments and runs it again until it is complete. A versioned table must then
  * have every revision of every key once, in the order of the file. {@code -Dblockdb.kill.rounds} makes it longer.
  */
+@Tag("full")
 final class ImportKillIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 4);
     private static final int ROWS = 40_000 * ROUNDS;

@@ -16,6 +16,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Repeatedly kills the packaged program with SIGKILL while it writes to one database. No acknowledged write may be
  * missing, no write may be incomplete, and the ledger must verify. {@code -Dblockdb.kill.rounds} makes it longer.
  */
+@Tag("full")
 final class KillLoopIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 10);
     private static final int BATCH_SIZE = 50;

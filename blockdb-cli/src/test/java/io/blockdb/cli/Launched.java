@@ -17,6 +17,9 @@ final class Launched {
             .resolve("bin/blockdb-cli")
             .toString();
 
+    /** The second compiler would take half of the processor time of a process that lives for seconds. */
+    static final String SHORT_LIFE = "-XX:TieredStopAtLevel=1";
+
     /** The exit code and output of a process. */
     record Outcome(int exit, String out, String err) {}
 
@@ -35,7 +38,9 @@ final class Launched {
                         "JAVA_HOME",
                         System.getProperty("java.home"),
                         "BLOCKDB_CDS",
-                        "off"));
+                        "off",
+                        "BLOCKDB_JAVA_OPTS",
+                        SHORT_LIFE));
         return builder.redirectInput(new File("/dev/null")).redirectError(ProcessBuilder.Redirect.DISCARD);
     }
 

@@ -4,14 +4,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.CliHarness.Result;
+import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -23,11 +25,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the same commands on a directory and on a server. Their output and exit codes must be the same. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
-class RemoteParityIT {
+class RemoteParityTest {
     @TempDir
     private Path temp;
 
-    private LaunchedServer server;
+    private Server server;
     private CliHarness local;
     private CliHarness remote;
     /** Removes further differences that are allowed. */
@@ -35,11 +37,19 @@ class RemoteParityIT {
 
     @BeforeEach
     void begin() throws IOException {
-        server = LaunchedServer.start(
-                temp.resolve("served"),
-                "[database]\ncheckpoint_interval = 0\nbackup_dir = \"" + temp.resolve("backups") + "\"\n");
+        server = Server.start(ServerConfig.of(Map.of(
+                "server.port",
+                "0",
+                "database.data_dir",
+                temp.resolve("served").toString(),
+                "database.checkpoint_interval",
+                "0",
+                "database.backup_dir",
+                temp.resolve("backups").toString())));
         local = new CliHarness(temp.resolve("embedded"));
-        remote = new CliHarness(temp.resolve("none")).unset("BLOCKDB_DATA_DIR").set("BLOCKDB_URL", server.url());
+        remote = new CliHarness(temp.resolve("none"))
+                .unset("BLOCKDB_DATA_DIR")
+                .set("BLOCKDB_URL", "http://127.0.0.1:" + server.port());
         local.run("stats");
     }
 
@@ -465,29 +475,5 @@ class RemoteParityIT {
                 "Error: " + taken + " is not empty and not a backup: it contains file; choose another directory";
         remote.run("backup", "taken").failed(1, refused);
         local.run("backup", taken.toString()).failed(1, refused);
-    }
-
-    /** Runs the packaged program, whose launcher evaluates the environment. */
-    @Test
-    void thePackagedProgram() throws Exception {
-        String[][] commands = {
-            {"put", "ключ", "grüße"},
-            {"get", "ключ"},
-            {"put", "ключ", "another"},
-            {"get", "none"},
-            {"scan", "--limit", "x"},
-        };
-        for (String[] command : commands) {
-            Launched.Outcome here =
-                    launched(command, "-d", temp.resolve("embedded").toString());
-            Launched.Outcome there = launched(command, "--url", server.url());
-            assertEquals(here, there);
-        }
-    }
-
-    private static Launched.Outcome launched(String[] command, String... where) throws Exception {
-        List<String> arguments = new ArrayList<>(List.of(where));
-        arguments.addAll(List.of(command));
-        return Launched.cli(arguments.toArray(new String[0]));
     }
 }

@@ -27,10 +27,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Connections that send nothing, too little or too slowly, or do not read. The server must still serve others. */
+@Tag("full")
 final class ServerConnectionsIT {
     private static final int MIB = 1 << 20;
 

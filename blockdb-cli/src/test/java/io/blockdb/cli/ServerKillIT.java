@@ -13,6 +13,7 @@ import io.blockdb.client.Revision;
 import io.blockdb.client.Row;
 import io.blockdb.client.Scan;
 import io.blockdb.client.Table;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * it longer.
  */
 final class ServerKillIT {
-    private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 3);
+    private static final int ROUNDS = Sample.size("blockdb.kill.rounds", 1, 3);
     private static final int ROUNDS_SOAK = Integer.getInteger("blockdb.kill.rounds", 100);
     private static final int WRITERS = 16;
     private static final int BATCH_SIZE = 10;

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * 64 clients write while others read, scan, watch and ask for receipts: each read sees all writes acknowledged before
  * it, a scan shows one moment, and a watch reports every entry once and in order.
  */
+@Tag("full")
 final class ServerLoadIT {
     private static final int WRITERS = 64;
     private static final int READERS = 8;

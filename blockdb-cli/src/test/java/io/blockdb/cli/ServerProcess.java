@@ -54,7 +54,7 @@ final class ServerProcess implements AutoCloseable {
         ProcessBuilder builder = Launched.prepare(command.toArray(String[]::new))
                 .directory(folder.toFile())
                 .redirectError(ProcessBuilder.Redirect.appendTo(err.toFile()));
-        builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx" + heap);
+        builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx" + heap + " " + Launched.SHORT_LIFE);
         Process process = builder.start();
         BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
         for (String line = out.readLine(); line != null; line = out.readLine()) {

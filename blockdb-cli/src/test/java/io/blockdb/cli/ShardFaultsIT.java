@@ -60,6 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(3600)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs a second loopback address")
+@Tag("full")
 final class ShardFaultsIT {
     private static final int FOUNDERS = 3;
     private static final int COUNTERS = 4;

@@ -12,12 +12,14 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The packaged programs with a heap that is much smaller than the data, and with one that is too small for anything. */
 @Timeout(600)
+@Tag("full")
 final class SmallHeapIT {
     private static final int ROWS = 200_000;
     private static final String VALUE = "a value that the index stores, ".repeat(12);

@@ -7,6 +7,7 @@ import io.blockdb.testing.Seed;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * longer.
  */
 @Timeout(600)
+@Tag("full")
 final class TransactionsIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 1);
     private static final int COMMITS = 50;

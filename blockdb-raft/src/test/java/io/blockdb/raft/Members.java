@@ -7,6 +7,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.testing.Ports;
+import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -208,8 +209,7 @@ final class Members implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (String name : List.copyOf(running.keySet())) {
-            stop(name);
-        }
+        Together.close(running.values());
+        running.clear();
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.manifest.Version;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.util.List;
 import java.util.Random;
@@ -23,7 +24,7 @@ final class CompactionPickerTest {
     @Test
     void keepsTheRulesUnderAnyLoad() {
         Random random = Seed.random();
-        for (int round = 0; round < 12; round++) {
+        for (int round = 0; round < Sample.size(6, 12); round++) {
             IntUnaryOperator load = load(random, round);
             IndexSimulation index = new IndexSimulation(OPTIONS);
             for (int flush = 0; flush < FLUSHES; flush++) {

@@ -10,6 +10,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.testing.Sample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -175,7 +176,7 @@ class AnchorTamperTest {
         String note = new String(disk.content(ANCHOR), UTF_8);
         int signatures = note.indexOf("\n\n");
         int length = disk.content(ANCHOR).length;
-        for (int i = 0; i < 8 * length; i += 5) {
+        for (int i = 0; i < 8 * length; i += Sample.size(43, 5)) {
             for (Path anchor : List.of(ANCHOR, OUTSIDE)) {
                 MemoryFileSystem changed = copy();
                 changed.corrupt(anchor, i / 8, 1 << (i % 8));

@@ -11,6 +11,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(1800)
 class CorruptionTest {
-    private static final int ROUNDS = Integer.getInteger("blockdb.corruption.rounds", 300);
+    private static final int ROUNDS = Sample.size("blockdb.corruption.rounds", 40, 300);
 
     private final Random random = Seed.random();
     private final long seed = random.nextLong();
@@ -144,7 +145,9 @@ class CorruptionTest {
         Path segment = Workload.ROOT.resolve("ledger").resolve("0000000001.seg");
         for (int height : new int[] {0, 4, 8}) {
             long[] frame = blocks.get(height);
-            for (long offset = frame[0]; offset < frame[0] + frame[1]; offset += 1 + random.nextInt(5)) {
+            for (long offset = frame[0];
+                    offset < frame[0] + frame[1];
+                    offset += 1 + random.nextInt(Sample.size(30, 5))) {
                 MemoryFileSystem damaged = disk.crashClone(UnsyncedPolicy.DROP_ALL, random);
                 damaged.corrupt(segment, offset, 1 << random.nextInt(8));
                 VerifyReport report = BlockDb.verify(

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(900)
 class ErasureCrashTest {
-    private static final int ROUNDS = Integer.getInteger("blockdb.crash.rounds", 40);
+    private static final int ROUNDS = Sample.size("blockdb.crash.rounds", 6, 40);
     private static final long INTERVAL_MILLIS = 3_600_000;
 
     @Test

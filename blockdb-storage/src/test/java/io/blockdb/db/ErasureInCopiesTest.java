@@ -23,6 +23,7 @@ import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.Signer;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -433,7 +434,7 @@ class ErasureInCopiesTest {
         long before = counted.mutations();
         Repair.repair(Workload.ROOT, Workload.options(counted, seed), found, BACKUP, QUIET);
         long mutations = counted.mutations() - before;
-        for (long n = 1; n <= mutations; n++) {
+        for (long n : Sample.places(1, mutations, 12)) {
             MemoryFileSystem disk = files.processCrashClone();
             disk.crashAt(n, random);
             assertThrows(

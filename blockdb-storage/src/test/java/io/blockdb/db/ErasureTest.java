@@ -345,7 +345,7 @@ class ErasureTest {
     private static void read(
             BlockDb db, byte[][] values, Random random, AtomicBoolean over, AtomicReference<Throwable> wrong) {
         try {
-            while (!over.get()) {
+            do {
                 int i = random.nextInt(values.length);
                 try {
                     assertArrayEquals(values[i], db.get(PEOPLE, bytes("key" + i)));
@@ -355,7 +355,7 @@ class ErasureTest {
                             db.find(PEOPLE, bytes("key" + i)).state());
                 }
                 ledgerValue(db, 5);
-            }
+            } while (!over.get());
         } catch (IOException | RuntimeException | AssertionError e) {
             wrong.set(e);
         }

@@ -3,6 +3,7 @@ package io.blockdb.db;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.Random;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Timeout;
 /**
  * A failed sync marks the data as clean, as Linux does. The data can still be read, but no later sync writes it, and
  * the next power failure destroys it. So anything that the database serves after it is opened again must have been
- * written again. Here each sync of a workload fails in turn, and the power fails after the next open.
+ * written again. Here the syncs of a workload fail in turn, and the power fails after the next open.
  */
 @Timeout(600)
 class FailedSyncTest {
@@ -22,7 +23,7 @@ class FailedSyncTest {
     @Test
     void entriesServedAfterAFailedSyncSurviveAPowerFailure() throws IOException {
         long syncs = run(Long.MAX_VALUE, 0);
-        for (long n = 1; n <= syncs; n++) {
+        for (long n : Sample.places(1, syncs, 12)) {
             for (int alsoInRecovery = 0; alsoInRecovery < 3; alsoInRecovery++) {
                 try {
                     run(n, alsoInRecovery);

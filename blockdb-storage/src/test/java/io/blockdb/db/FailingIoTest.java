@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(900)
 class FailingIoTest {
-    private static final int ROUNDS = Integer.getInteger("blockdb.failure.rounds", 150);
+    private static final int ROUNDS = Sample.size("blockdb.failure.rounds", 20, 150);
 
     @Test
     void neverAnswersWrongly() throws IOException {

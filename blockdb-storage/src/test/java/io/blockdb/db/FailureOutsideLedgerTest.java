@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -171,6 +172,7 @@ class FailureOutsideLedgerTest {
     /** The delay between tries grows to a second. If each of these writes waited for that, the test would time out. */
     @Test
     @Timeout(100)
+    @Tag("full")
     void noWriteWaitsForTheGrowingDelayBetweenFlushes() throws IOException {
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             files.failWhen((operation, path, number) -> operation == Operation.CREATE && path.startsWith(INDEX));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(300)
 class FailureUnderLoadTest {
     private static final int WRITERS = 8;
-    private static final int ROUNDS = Integer.getInteger("blockdb.load.rounds", 25);
+    private static final int ROUNDS = Sample.size("blockdb.load.rounds", 6, 25);
 
     private final Random random = Seed.random();
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -105,7 +106,7 @@ class IndexDamageTest {
         MemoryFileSystem counted = disk.processCrashClone();
         long before = counted.mutations();
         BlockDb.open(Workload.ROOT, options(counted)).close();
-        for (long n = 1; n <= counted.mutations() - before; n++) {
+        for (long n : Sample.places(1, counted.mutations() - before, 4)) {
             MemoryFileSystem crashing = disk.processCrashClone();
             crashing.crashAt(n);
             try {

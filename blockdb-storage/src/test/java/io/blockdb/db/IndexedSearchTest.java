@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.TableName;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -27,7 +28,7 @@ class IndexedSearchTest {
     private static final TableName TABLE = TableName.of("things");
     private static final List<String> INDEXES =
             List.of("a", "a, b:desc", "b:desc", "t", "t:desc, a", "s, a", "a, t, b", "b");
-    private static final int ROUNDS = 4;
+    private static final int ROUNDS = Sample.size(2, 4);
     private static final int STEPS = 400;
 
     private final Random random = Seed.random();

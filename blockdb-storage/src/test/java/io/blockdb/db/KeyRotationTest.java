@@ -195,9 +195,9 @@ class KeyRotationTest {
             Thread thread = new Thread(changing);
             thread.start();
             try {
-                while (thread.isAlive()) {
+                do {
                     assertValid(db, "beside a change of the key");
-                }
+                } while (thread.isAlive());
             } finally {
                 changing.get();
             }

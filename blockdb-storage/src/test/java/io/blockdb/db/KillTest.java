@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -27,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(1800)
 class KillTest {
-    private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 4);
+    private static final int ROUNDS = Sample.size("blockdb.kill.rounds", 1, 4);
 
     private final Random random = Seed.random();
 

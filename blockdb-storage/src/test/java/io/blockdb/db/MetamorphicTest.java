@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.DiskFileSystem;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dblockdb.metamorphic.rounds} runs more.
  */
 class MetamorphicTest {
-    private static final int ROUNDS = Integer.getInteger("blockdb.metamorphic.rounds", 2);
-    private static final int OPTION_SETS = 5;
+    private static final int ROUNDS = Sample.size("blockdb.metamorphic.rounds", 1, 2);
+    private static final int OPTION_SETS = Sample.size(3, 5);
 
     @Test
     void answersDoNotDependOnOptions() throws IOException {

@@ -14,6 +14,7 @@ import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.ValuePlace;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -439,7 +440,7 @@ class RepairTest {
         long before = counted.mutations();
         assertTrue(repair(counted, all, true).repaired());
         long mutations = counted.mutations() - before;
-        for (long n = 1; n <= mutations; n++) {
+        for (long n : Sample.places(1, mutations, 12)) {
             MemoryFileSystem disk = files.processCrashClone();
             disk.crashAt(n, random);
             assertThrows(IOException.class, () -> repair(disk, all, true));

@@ -13,6 +13,7 @@ import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -196,7 +197,7 @@ class RestoreTest {
         long before = counted.mutations();
         restore(counted, null);
         long mutations = counted.mutations() - before;
-        for (long n = 1; n <= mutations; n++) {
+        for (long n : Sample.places(1, mutations, 8)) {
             MemoryFileSystem disk = files.processCrashClone();
             disk.crashAt(n, random);
             boolean done = false;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,7 +58,7 @@ class SecondProcessTest {
 
     @Test
     void someFlushesCompactionsAndSegments() throws Exception {
-        readDuring(15);
+        readDuring(Sample.size(4, 15));
     }
 
     @Test

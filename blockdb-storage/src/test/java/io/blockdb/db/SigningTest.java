@@ -20,6 +20,7 @@ import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -288,7 +289,7 @@ class SigningTest {
         List<Checkpoint> all = handedOut(counted);
         assertEquals(List.of(6L, 9L), all.stream().map(Checkpoint::treeSize).toList());
         long mutations = counted.mutations() - before;
-        for (long n = 1; n <= mutations; n++) {
+        for (long n : Sample.places(1, mutations, 3)) {
             MemoryFileSystem crashing = disk.processCrashClone();
             crashing.crashAt(n, random);
             List<Checkpoint> seen = handedOut(crashing);

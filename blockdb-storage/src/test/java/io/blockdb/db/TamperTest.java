@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(1800)
 class TamperTest {
-    private static final int ROUNDS = Integer.getInteger("blockdb.tamper.rounds", 600);
+    private static final int ROUNDS = Sample.size("blockdb.tamper.rounds", 80, 600);
 
     private static final Path BACKUP = Path.of("/backup");
 

@@ -138,11 +138,14 @@ class LedgerConcurrencyTest {
     }
 
     private void read(Ledger ledger, Random own, boolean interrupted) throws IOException {
-        while (!done.get()) {
+        for (boolean checked = false; !checked || !done.get(); ) {
+            boolean last = done.get();
             LedgerPoint head = ledger.head();
             if (head == null) {
+                assertFalse(last, "nothing was appended");
                 continue;
             }
+            checked = true;
             interruptMyself(interrupted);
             long height = (long) (own.nextDouble() * head.blocks());
             LedgerBlock block = ledger.blockAtHeight(height);

@@ -13,6 +13,7 @@ import io.blockdb.base.Position;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.proof.BlockHeader;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,7 +64,7 @@ class LedgerCorruptionTest {
         for (String name : fileSystem.list(LedgerFixture.LEDGER)) {
             Path file = LedgerFixture.LEDGER.resolve(name);
             int length = fileSystem.content(file).length;
-            for (int at = 0; at < length; at++) {
+            for (long at : Sample.places(0, length - 1, 4)) {
                 int xor = 1 + random.nextInt(255);
                 fileSystem.corrupt(file, at, xor);
                 assertTrue(noticed(), name + " @" + at + " xor " + xor);

@@ -9,6 +9,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -156,7 +157,7 @@ class LedgerCrashTest {
         whole.scenario(counting);
         long mutations = counting.mutations() - before;
         assertTrue(mutations > 40, mutations + " operations");
-        for (long n = 1; n <= mutations; n++) {
+        for (long n : Sample.places(1, mutations, 3)) {
             for (UnsyncedPolicy policy : UnsyncedPolicy.values()) {
                 Run run = new Run(new Random(random.nextLong()), shape);
                 MemoryFileSystem fileSystem = LedgerFixture.newFileSystem();
@@ -183,7 +184,7 @@ class LedgerCrashTest {
         whole.scenario(counting);
         assertTrue(treeWrites.size() > 12, treeWrites::toString);
         for (long written : treeWrites) {
-            for (long n = written - before; n <= written - before + 2; n++) {
+            for (long n : Sample.places(written - before, written - before + 2, 3)) {
                 Run run = new Run(new Random(random.nextLong()), Shape.MANY_BLOCKS);
                 MemoryFileSystem fileSystem = LedgerFixture.newFileSystem();
                 fileSystem.crashAt(Math.max(1, n), random);
@@ -197,7 +198,7 @@ class LedgerCrashTest {
 
     @Test
     void aCrashAtEveryOperationOfRecoveryLosesNothingEither() throws IOException {
-        for (int round = 0; round < 150; round++) {
+        for (int round = 0; round < Sample.size(30, 150); round++) {
             Shape shape = random.nextBoolean() ? Shape.SEGMENTS : Shape.ZEROS_AHEAD;
             Run run = new Run(new Random(random.nextLong()), shape);
             MemoryFileSystem fileSystem = LedgerFixture.newFileSystem();
@@ -254,7 +255,7 @@ class LedgerCrashTest {
                 long before = counting.operations();
                 whole.scenario(counting);
                 long operations = counting.operations() - before;
-                for (long n = 1; n <= operations; n++) {
+                for (long n : Sample.places(1, operations, 6)) {
                     failAt(n, shape, marksClean, andAllLater);
                 }
             }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.List;
@@ -21,7 +22,7 @@ class LedgerPropertyTest {
 
     @Test
     void ledgerMatchesAListOfBlocks() throws IOException {
-        for (int round = 0; round < 300; round++) {
+        for (int round = 0; round < Sample.size(30, 300); round++) {
             fileSystem = LedgerFixture.newFileSystem();
             fixture = new LedgerFixture(random);
             synced = 0;

@@ -351,7 +351,7 @@ class LedgerTreeTest {
                 Thread reader = new Thread(() -> {
                     Random chance = new Random(seed);
                     try {
-                        while (!done.get()) {
+                        do {
                             int size = 1 + chance.nextInt((int) ledger.tree().size());
                             Hash root = ledger.tree().rootAt(size);
                             int height = chance.nextInt(size);
@@ -359,7 +359,7 @@ class LedgerTreeTest {
                             Hash leaf = ledger.tree().leaf(height);
                             assertTrue(new InclusionProof(height, size, path).proves(leaf, root));
                             ledger.tree().consistencyPath(height, size);
-                        }
+                        } while (!done.get());
                     } catch (Throwable e) {
                         failures.add(e);
                     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Hash;
+import io.blockdb.testing.Sample;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -219,16 +220,14 @@ class ReceiptVectorsTest {
                 List.of(List.of(ledger.objects("keys").get(0).string("verifier_key")));
         Receipt good = Receipt.parse(json(ledger.objects("receipts").get(3).object("receipt")));
         byte[] json = good.toJsonBytes();
-        for (int i = 0; i < json.length; i++) {
-            for (int bit = 0; bit < 8; bit++) {
-                byte[] altered = json.clone();
-                altered[i] ^= (byte) (1 << bit);
-                int at = i;
-                assertEquals(
-                        false,
-                        holds(() -> ReceiptVerifier.verify(Receipt.parse(altered), signers(signers), 1)),
-                        () -> "byte " + at + " altered: " + new String(altered, StandardCharsets.UTF_8));
-            }
+        for (long bit : Sample.places(0, 8L * json.length - 1, 8)) {
+            byte[] altered = json.clone();
+            int at = (int) (bit / 8);
+            altered[at] ^= (byte) (1 << (bit % 8));
+            assertEquals(
+                    false,
+                    holds(() -> ReceiptVerifier.verify(Receipt.parse(altered), signers(signers), 1)),
+                    () -> "byte " + at + " altered: " + new String(altered, StandardCharsets.UTF_8));
         }
         assertNull(ReceiptVerifier.verify(withheld(good), signers(signers), 1).value());
     }

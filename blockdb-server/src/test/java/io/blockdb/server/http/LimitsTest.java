@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -83,6 +84,7 @@ class LimitsTest {
     }
 
     @Test
+    @Tag("full")
     void keptConnectionIsNotClosedBetweenRequests() throws Exception {
         try (RunningServer server = new RunningServer(directory.resolve("db"), settings(100, 1));
                 Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {

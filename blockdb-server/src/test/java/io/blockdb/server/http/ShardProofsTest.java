@@ -34,6 +34,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -174,6 +175,7 @@ class ShardProofsTest {
     }
 
     @Test
+    @Tag("full")
     void membersProveShardsThatTheyDoNotHold() throws Exception {
         try (ShardedServers cluster = new ShardedServers(temp, 2, Map.of())) {
             cluster.growTo(4);

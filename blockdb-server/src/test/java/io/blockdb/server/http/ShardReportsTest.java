@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,6 +101,7 @@ class ShardReportsTest {
     }
 
     @Test
+    @Tag("full")
     void aMemberReportsShardsThatItDoesNotHold() throws Exception {
         try (ShardedServers cluster = new ShardedServers(root, 3, Map.of())) {
             List<String> keys = fill(cluster);

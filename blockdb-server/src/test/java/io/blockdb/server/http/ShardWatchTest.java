@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,6 +90,7 @@ class ShardWatchTest {
     }
 
     @Test
+    @Tag("full")
     void streamsAndIdsSurviveMoves() throws Exception {
         try (ShardedServers cluster = new ShardedServers(directory, SHARDS, Map.of());
                 WatchStream open = new WatchStream(cluster.member(0), WATCH, null)) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.testing.Ports;
+import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -106,8 +107,6 @@ final class ShardedServers implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (RunningServer member : members) {
-            member.close();
-        }
+        Together.close(members);
     }
 }

@@ -1,0 +1,34 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The packaged command line answers the same from a directory and from the packaged server. See {@link RemoteParityTest}. */
+final class RemoteParityIT {
+    @TempDir
+    private Path temp;
+
+    @Test
+    void theLauncherPassesTheSameArguments() throws Exception {
+        try (LaunchedServer server = LaunchedServer.start(temp.resolve("served"), "")) {
+            for (List<String> command : List.of(
+                    List.of("put", "ключ", "grüße"),
+                    List.of("get", "ключ"),
+                    List.of("put", "ключ", "another"),
+                    List.of("get", "none"),
+                    List.of("scan", "--limit", "x"))) {
+                assertEquals(
+                        run(command, "-d", temp.resolve("embedded").toString()), run(command, "--url", server.url()));
+            }
+        }
+    }
+
+    private static Launched.Outcome run(List<String> command, String... where) throws Exception {
+        return Launched.cli(Stream.concat(Stream.of(where), command.stream()).toArray(String[]::new));
+    }
+}

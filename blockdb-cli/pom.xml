@@ -14,6 +14,8 @@
 
   <properties>
     <blockdb.distribution>${project.basedir}/../target</blockdb.distribution>
+    <!-- These tests often wait for servers, so a third JVM fills the two cores. -->
+    <forkCount>3</forkCount>
   </properties>
 
   <dependencies>

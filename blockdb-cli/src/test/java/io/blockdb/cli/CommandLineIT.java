@@ -9,6 +9,7 @@ import io.blockdb.cli.Launched.Outcome;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,6 +57,7 @@ final class CommandLineIT {
     }
 
     @Test
+    @Tag("full")
     void valuesComeThroughPipes() throws Exception {
         Outcome outcome = script("""
                 printf piped | "$CLI" -d "$DIR" put one - && "$CLI" -d "$DIR" get one &&
@@ -68,6 +70,7 @@ final class CommandLineIT {
     }
 
     @Test
+    @Tag("full")
     void erasedValueIsInNoFileAfterTheCommand() throws Exception {
         Outcome outcome = script("""
                 "$CLI" -d "$DIR" table create people --erasable && "$CLI" -d "$DIR" put ada secretsecretsecret -t people &&
@@ -83,6 +86,7 @@ final class CommandLineIT {
     }
 
     @Test
+    @Tag("full")
     void exitCodes() throws Exception {
         Outcome outcome = script("""
                 code() { "$@" > /dev/null 2>&1; printf '%s ' $?; }
@@ -121,6 +125,7 @@ final class CommandLineIT {
     }
 
     @Test
+    @Tag("full")
     void errorNamesTheSessionThatHasTheDatabaseOpen() throws Exception {
         assertEquals(0, script("\"$CLI\" -d \"$DIR\" put k v").exit());
         Process session = Launched.prepare(
@@ -193,6 +198,7 @@ final class CommandLineIT {
     }
 
     @Test
+    @Tag("full")
     void anExportThatIsInterruptedLeavesNothingBehind() throws Exception {
         assumeFalse(Launched.isIgnored(SIGINT), "Ctrl-C would end nothing");
         assertEquals(

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -119,6 +120,7 @@ final class LauncherIT {
     }
 
     @Test
+    @Tag("full")
     void startsFromTheClassDataArchiveUntilTheInstallationMoves() throws Exception {
         Path installed = copy(temp.resolve("installed"));
         Outcome made = run(environment(), installed.resolve("bin/blockdb-cds").toString());

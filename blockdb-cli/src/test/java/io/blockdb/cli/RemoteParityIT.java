@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The packaged command line answers the same from a directory and from the packaged server. See {@link RemoteParityTest}. */
+@Tag("full")
 final class RemoteParityIT {
     @TempDir
     private Path temp;

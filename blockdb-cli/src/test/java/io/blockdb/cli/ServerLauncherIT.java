@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +93,7 @@ final class ServerLauncherIT {
     }
 
     @Test
+    @Tag("full")
     void locksItsDirectory() throws Exception {
         Running server = start();
 
@@ -106,6 +108,7 @@ final class ServerLauncherIT {
     }
 
     @Test
+    @Tag("full")
     void servesEntriesBeforeTheDamage() throws Exception {
         String directory = temp.resolve("db").toString();
         assertEquals(0, Launched.cli("-d", directory, "put", "before", "good").exit());
@@ -132,6 +135,7 @@ final class ServerLauncherIT {
     }
 
     @Test
+    @Tag("full")
     void namesTheProcessThatUsesTheAddress() throws Exception {
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Launched.Outcome outcome = run(
@@ -172,6 +176,7 @@ final class ServerLauncherIT {
      * Sends the signal after the first line of output, while the database is being opened. This once ended the server.
      */
     @Test
+    @Tag("full")
     void aSignalToReloadMayComeBeforeTheServerIsReady() throws Exception {
         assumeFalse(Launched.isIgnored(SIGHUP), "as nohup has it");
         Path settings = Files.writeString(temp.resolve("settings.toml"), "[logging]\nlevel = \"info\"\n");
@@ -190,6 +195,7 @@ final class ServerLauncherIT {
 
     /** With few file handles, idle connections once used up all of them, and writes could not open files. */
     @Test
+    @Tag("full")
     void idleConnectionsLeaveTheDatabaseItsFiles() throws Exception {
         Path settings = Files.writeString(
                 temp.resolve("settings.toml"),
@@ -249,6 +255,7 @@ final class ServerLauncherIT {
     }
 
     @Test
+    @Tag("full")
     void theSecondSignalEndsItAtOnce() throws Exception {
         Running server = start();
         try (Socket halfOpen = new Socket(InetAddress.getLoopbackAddress(), server.port())) {

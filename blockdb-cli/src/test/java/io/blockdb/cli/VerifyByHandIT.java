@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,6 +79,7 @@ final class VerifyByHandIT {
     }
 
     @Test
+    @Tag("full")
     void newReceiptIsValidInEveryVerifier() throws Exception {
         String cli = "'" + LAUNCHER + "' -d db ";
         assertEquals(

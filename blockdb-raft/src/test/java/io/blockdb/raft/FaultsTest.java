@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -184,6 +185,7 @@ class FaultsTest {
 
     /** A disk or a virtual machine can lose what it had confirmed. The leader sends it again. */
     @Test
+    @Tag("full")
     void aMemberWhoseLedgerAndLogLostTheirEndCatchesUp() throws IOException {
         try (Members members = Members.formed(root)) {
             put(members.database("a"), "before");

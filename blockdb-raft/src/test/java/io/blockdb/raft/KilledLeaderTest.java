@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +23,7 @@ class KilledLeaderTest {
     private Path root;
 
     @Test
+    @Tag("full")
     void noAcknowledgedWriteIsLost() throws IOException, InterruptedException {
         try (Members members = new Members(root, "a", "b", "c")) {
             // The smallest name forms the cluster, and so leads it.

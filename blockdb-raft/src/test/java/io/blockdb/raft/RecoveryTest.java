@@ -26,6 +26,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -163,6 +164,7 @@ class RecoveryTest {
     }
 
     @Test
+    @Tag("full")
     void aDamagedBlockOfTheLeaderIsFetchedFromAnotherMember() throws IOException {
         try (Members members = Members.formed(root)) {
             createTable(members);

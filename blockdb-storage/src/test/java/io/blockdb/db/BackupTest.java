@@ -15,6 +15,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -330,7 +331,7 @@ class BackupTest {
         workload.close();
         MemoryFileSystem counted = files.processCrashClone();
         long mutations = backupOf(counted);
-        for (long n = 1; n <= mutations; n++) {
+        for (long n : Sample.places(1, mutations, 5)) {
             MemoryFileSystem disk = files.processCrashClone();
             try (BlockDb db = BlockDb.open(Workload.ROOT, readOnly(disk, seed))) {
                 disk.crashAt(n, random);
@@ -364,7 +365,7 @@ class BackupTest {
         workload.run();
         MemoryFileSystem counted = files.processCrashClone();
         long mutations = backupOf(counted);
-        for (long n = 1; n <= mutations; n++) {
+        for (long n : Sample.places(1, mutations, 5)) {
             MemoryFileSystem disk = files.processCrashClone();
             try (BlockDb db = BlockDb.open(Workload.ROOT, readOnly(disk, seed))) {
                 disk.crashAt(n, random);

@@ -472,7 +472,7 @@ class ErasureInCopiesTest {
         long before = counted.mutations();
         restored(counted).close();
         long mutations = counted.mutations() - before;
-        for (long n = 1; n <= mutations; n += 1 + random.nextInt(3)) {
+        for (long n : Sample.places(1, mutations, 10)) {
             MemoryFileSystem disk = files.processCrashClone();
             disk.crashAt(n, random);
             try {

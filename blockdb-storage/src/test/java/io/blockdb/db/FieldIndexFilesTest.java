@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The files of indexes: after crashes, after erasures, and when they are damaged. */
@@ -194,6 +195,7 @@ class FieldIndexFilesTest {
 
     /** So many entries go into several files at once, past the memtable. */
     @Test
+    @Tag("full")
     void aLargeTableIsIndexedInFiles() throws IOException {
         Environment memory = options(new MemoryFileSystem()).environment();
         try (BlockDb db = BlockDb.open(

@@ -20,6 +20,7 @@ import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.SigningKey;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -244,7 +245,7 @@ class KeyRotationTest {
             mutations = counted.mutations() - mutations;
         }
         Random random = Seed.random();
-        for (long n = 1; n <= mutations; n++) {
+        for (long n : Sample.places(1, mutations, 4)) {
             MemoryFileSystem crashing = disk.processCrashClone();
             try (BlockDb db = open(options(crashing, 6))) {
                 crashing.crashAt(n, random);

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +42,7 @@ class MetamorphicTest {
     }
 
     @Test
+    @Tag("full")
     void answersDoNotDependOnOptionsOnDisk(@TempDir Path directory) throws IOException {
         Random random = Seed.random();
         List<Script.Step> script = Script.draw(random, 300, ScriptRun.CLOCK_BEGIN);

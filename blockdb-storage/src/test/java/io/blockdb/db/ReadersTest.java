@@ -146,6 +146,7 @@ class ReadersTest {
 
     /** The structure of a large database, produced with tiny limits: many segments, and SSTables in several levels. */
     @Test
+    @Tag("full")
     void manySegmentsAndLevels() throws IOException {
         checkShape(25_000, 20, 3, 100);
     }

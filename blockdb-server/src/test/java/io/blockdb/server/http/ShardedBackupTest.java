@@ -18,10 +18,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A member backs up shards that it does not hold, while money moves between them. The backup becomes a cluster again. */
+@Tag("full")
 class ShardedBackupTest {
     private static final int SHARDS = 3;
     private static final int TOTAL = 1_000_000;

@@ -43,6 +43,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -308,9 +309,16 @@ final class ShardFaultsIT {
         }
     }
 
+    /** Repeats the request while it answers 503, because the cluster may be moving a leader. */
     private byte[] get(String path) throws Exception {
-        HttpResponse<byte[]> answer = http.send(
-                HttpRequest.newBuilder(URI.create(members.get(0).url() + path)).build(), BodyHandlers.ofByteArray());
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create(members.get(0).url() + path)).build();
+        AtomicReference<HttpResponse<byte[]>> last = new AtomicReference<>();
+        await(path + " is answered", () -> {
+            last.set(http.send(request, BodyHandlers.ofByteArray()));
+            return last.get().statusCode() != 503;
+        });
+        HttpResponse<byte[]> answer = last.get();
         assertEquals(200, answer.statusCode(), () -> new String(answer.body(), UTF_8));
         return answer.body();
     }

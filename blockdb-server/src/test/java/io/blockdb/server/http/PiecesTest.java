@@ -70,7 +70,7 @@ class PiecesTest {
         for (int left = 5 << 20; left > 0; ) {
             ByteBuffer part = stream.next(Integer.MAX_VALUE);
             assertTrue(part.hasRemaining(), left + " bytes are missing");
-            assertTrue(part.array().length <= Pieces.PIECE);
+            assertTrue(part.capacity() <= Pieces.PIECE);
             left -= part.remaining();
         }
         assertEquals(0, stream.available());

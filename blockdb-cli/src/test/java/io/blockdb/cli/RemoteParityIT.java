@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -336,6 +337,26 @@ class RemoteParityIT {
                         "--unchanged",
                         "skip")
                 .done();
+    }
+
+    @Test
+    void dryRuns() throws IOException {
+        same("table", "create", "bank").done();
+        same("index", "create", "bank", "by_text", "--field", "text", "--unique");
+        same(
+                        "import",
+                        file("old.csv", "id;text;n\n1;Rent;9\n2;Gas;8\n").toString(),
+                        "--key=id",
+                        "--table=bank",
+                        "--type=n=number")
+                .done();
+        String file = file("new.csv", "id;text;n\n1;Rent;9\n2;Gas;7\n3;Rent;1\n4;Pay;1,5\nTotal;;18,5\n")
+                .toString();
+        String[] dry = {"import", file, "--key=id", "--table=bank", "--type=n=number", "--decimal-comma", "--dry-run"};
+        String counts = ": imported 1, already there 1, failed 3\n";
+        assertTrue(same(dry).out().endsWith(counts));
+        assertTrue(remote.run(Arrays.copyOf(dry, dry.length - 1)).out().endsWith(counts));
+        assertTrue(remote.run(dry).err().startsWith("Note: this file was already imported up to line 5"));
     }
 
     @Test

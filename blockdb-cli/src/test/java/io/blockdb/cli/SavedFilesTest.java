@@ -20,6 +20,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class SavedFilesTest {
     private static final Charset WINDOWS = Charset.forName("windows-1252");
 
+    private static final String NOT_UTF8 =
+            " is not UTF-8 (found 0xeb): name its encoding with --encoding, and check the"
+                    + " result with --dry-run. The text there is 'Zoë' in windows-1252 and windows-1250, 'Zoл' in windows-1251,"
+                    + " 'ZoÎ' in x-MacRoman, 'ZoÙ' in IBM850";
+
     @TempDir
     private Path temp;
 
@@ -167,10 +172,9 @@ final class SavedFilesTest {
             reads("1\tZoë €\n", "rows.csv", rows.getBytes(charset), "--key", "id", "--value", "name");
         }
         reads("1\tZoë €\n", "rows.csv", windows, "--key", "id", "--value", "name", "--encoding", "windows-1252");
-        String message = "line 2 is not UTF-8 (found 0xeb): set its encoding, such as --encoding"
-                + " windows-1252; nothing was written";
+        String message = "line 2" + NOT_UTF8 + "; nothing was written";
         refuses(message, "rows.csv", windows, "--key", "id");
-        refuses(message, "rows.jsonl", "{\"id\":1}\n{\"id\":\"ë\"}\n".getBytes(WINDOWS), "--key", "id");
+        refuses(message, "rows.jsonl", "{\"id\":1}\n{\"id\":\"Zoë\"}\n".getBytes(WINDOWS), "--key", "id");
         refuses(
                 "the file begins with the byte-order mark of UTF-8: leave out --encoding windows-1252",
                 "rows.csv",
@@ -198,14 +202,7 @@ final class SavedFilesTest {
         }
         long lines = rows.chars().filter(c -> c == '\n').count();
         byte[] content = rows.append("last,Zoë\n").toString().getBytes(WINDOWS);
-        refuses(
-                "line " + (lines + 1)
-                        + " is not UTF-8 (found 0xeb): set its encoding, such as --encoding"
-                        + " windows-1252; nothing was written",
-                "large.csv",
-                content,
-                "--key",
-                "id");
+        refuses("line " + (lines + 1) + NOT_UTF8 + "; nothing was written", "large.csv", content, "--key", "id");
 
         // A pipe cannot be read twice. The lines before the error are written, and the rest is not read.
         CliHarness piped = new CliHarness(temp.resolve("piped"));
@@ -214,12 +211,9 @@ final class SavedFilesTest {
         assertTrue(result.err().contains("Error: line " + (lines + 1) + " is not UTF-8 (found 0xeb): "), result.err());
         assertEquals(lines - 1, piped.run("scan", "-o", "raw").done().lines().count());
         CliHarness small = new CliHarness(temp.resolve("small"));
-        small.input("id\n1\në\n".getBytes(WINDOWS))
+        small.input("id\n1\nZoë\n".getBytes(WINDOWS))
                 .run("import", "-", "--format", "csv", "--key", "id")
-                .failed(
-                        2,
-                        "Error: standard input: line 3 is not UTF-8 (found 0xeb): set its encoding, such as"
-                                + " --encoding windows-1252; nothing was written");
+                .failed(2, "Error: standard input: line 3" + NOT_UTF8 + "; nothing was written");
         assertFalse(Files.exists(small.directory()));
     }
 

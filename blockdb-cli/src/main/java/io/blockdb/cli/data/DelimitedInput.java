@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Reads the rows and fields of CSV and TSV, in memory bounded by the longest row allowed.
  *
  * <p>A dialect with quotes follows RFC 4180. A field that begins with a quote ends at the next quote that is not
- * doubled, and may contain separators and line breaks. A quote elsewhere is an ordinary character. A row ends with a
- * line feed, a carriage return, or both.
+ * doubled, and may contain separators and line breaks. Blanks and tabs after it are skipped. A quote elsewhere is an
+ * ordinary character. A row ends with a line feed, a carriage return, or both.
  *
  * <p>A dialect with escapes has {@code \t}, {@code \n}, {@code \r} and {@code \\}, and the rarer ones that MySQL and
  * PostgreSQL write. A field with only {@code \N} is empty. Any other backslash is an ordinary character, and so are
@@ -113,6 +113,18 @@ final class DelimitedInput implements Closeable {
         while (count < width) {
             add(after, after, false);
         }
+    }
+
+    /** Whether this field and all after it have only blanks and tabs. */
+    boolean isBlankFrom(int field) {
+        for (int i = field; i < count; i++) {
+            for (int at = starts[i]; at < ends[i]; at++) {
+                if (buffer[at] != ' ' && buffer[at] != '\t') {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     /** Contains the fields until the next row is read: field i is {@code [start(i), end(i))}. */
@@ -342,6 +354,9 @@ final class DelimitedInput implements Closeable {
         }
         add(start + 1, at, doubled);
         at++;
+        while (at < end && bytes[at] != delimiter && (bytes[at] == ' ' || bytes[at] == '\t')) {
+            at++;
+        }
         if (at == end) {
             return ended ? at : -1;
         }

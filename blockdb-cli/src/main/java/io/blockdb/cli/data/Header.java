@@ -17,9 +17,10 @@ import java.util.Set;
  * @param names all different: a repeated name has a number appended
  * @param repeated the names that several columns have
  * @param named the number of columns up to the last one with a name
- * @param pad whether rows may lack fields at their end
+ * @param pad whether rows may lack fields at their end, or have further empty ones
+ * @param widthMax the most fields of a row, if those without a column are empty
  */
-record Header(List<String> names, Set<String> repeated, int named, boolean pad) {
+record Header(List<String> names, Set<String> repeated, int named, boolean pad, int widthMax) {
     /** Makes a header of the cells in a file. Blanks around the names are removed. */
     static Header of(List<String> cells, boolean pad) {
         List<String> names = new ArrayList<>();
@@ -37,17 +38,40 @@ record Header(List<String> names, Set<String> repeated, int named, boolean pad) 
             }
             names.add(distinct);
         }
-        return new Header(List.copyOf(names), Set.copyOf(repeated.keySet()), named, pad);
+        return new Header(List.copyOf(names), Set.copyOf(repeated.keySet()), named, pad, names.size());
     }
 
-    /** Adds columns without a name. */
-    Header widened(int width) {
+    /**
+     * Allows for separators at the end of the rows. An unquoted separator in a cell looks the same if the last column is
+     * empty, but it moves cells to other columns. So if that column can be empty, a row may have only as many fields as
+     * most rows have.
+     *
+     * @param body the first rows after the header
+     */
+    Header fitted(List<List<String>> body) {
+        int width = names.size();
+        List<List<String>> whole =
+                body.stream().filter(row -> row.size() >= named).toList();
+        List<Integer> longer = whole.stream()
+                .filter(row -> row.size() > width && Cells.filled(row.subList(width, row.size())) == 0)
+                .map(List::size)
+                .sorted()
+                .toList();
+        boolean most = !longer.isEmpty() && 2 * longer.size() >= whole.size();
+        boolean all = most && longer.size() == body.size() && longer.get(0).equals(longer.get(longer.size() - 1));
+        boolean lastFilled =
+                named > 0 && whole.stream().noneMatch(row -> row.get(named - 1).isBlank());
+        int max = lastFilled ? Integer.MAX_VALUE : most ? longer.get(longer.size() / 2) : width;
+        return new Header(all ? widened(longer.get(0)) : names, repeated, named, pad, max);
+    }
+
+    /** The names, followed by columns without a name. */
+    private List<String> widened(int width) {
         List<String> all = new ArrayList<>(names.subList(0, named));
         while (all.size() < width) {
             all.add("");
         }
-        Header wide = of(all, pad);
-        return new Header(wide.names, repeated, named, pad);
+        return of(all, pad).names;
     }
 
     /** Whether there is a column with this name. */
@@ -116,7 +140,7 @@ record Header(List<String> names, Set<String> repeated, int named, boolean pad) 
 
     /** Whether a cell is a number, a date or a time, and so probably not a name. */
     static boolean isNumber(String cell) {
-        return cell.strip().matches("[-+]?[0-9]+([.,:/-][0-9]+)*");
+        return cell.strip().matches("[-+]?[0-9]+(?:[.,:/-][0-9]+){0,20}");
     }
 
     /**
@@ -133,8 +157,13 @@ record Header(List<String> names, Set<String> repeated, int named, boolean pad) 
             row.pad(names.size());
             return;
         }
+        boolean emptyRest = found > names.size() && row.isBlankFrom(names.size());
+        if (emptyRest && (pad || found <= widthMax)) {
+            return;
+        }
         throw new UsageException("expected " + Counts.format(named, "field") + " as in the header, found " + found
                 + (row.lastLine() > row.line() ? " up to line " + row.lastLine() : "")
-                + (found < named ? " (--pad treats missing ones as empty)" : ""));
+                + (found < named ? " (--pad treats missing ones as empty)" : "")
+                + (emptyRest ? " (if no cell lacks its quotes, --pad ignores the empty ones at the end)" : ""));
     }
 }

@@ -16,11 +16,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: filled by one thread, then handed to another.
  */
 final class ImportBatch {
+    static final String EXPIRED = "its entry has expired";
+
     /** A line that cannot be written, and the reason. */
     record Refused(long line, String reason) {}
 
     private final List<OperationLine> operations = new ArrayList<>();
     private final List<Refused> refused = new ArrayList<>();
+    private final List<OtherLine> skipped = new ArrayList<>(0);
     private final KeySet keys = new KeySet();
     private final Map<OperationLine, Long> repeated = new HashMap<>(0);
     private WriteBatch writes = new WriteBatch();
@@ -61,9 +64,19 @@ final class ImportBatch {
     }
 
     /** Counts a line that is left out because its entry has expired. */
-    void expire() {
+    void expire(long line) {
         lines++;
         expired++;
+        skip(OtherLine.skipped(line, EXPIRED));
+    }
+
+    /** Remembers a line that is no record. It does not count as a line of the batch. */
+    void skip(OtherLine line) {
+        skipped.add(line);
+    }
+
+    List<OtherLine> skipped() {
+        return skipped;
     }
 
     /** Sets the table that is created before the operations are written. */

@@ -11,6 +11,7 @@ import io.blockdb.cli.UsageException;
 import io.blockdb.cli.data.ImportJournal.Place;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.NotAllowedException;
+import io.blockdb.cli.database.TransactionDatabase;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
@@ -18,13 +19,15 @@ import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.TimeTaken;
+import io.blockdb.db.NoDatabaseException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,6 +45,13 @@ import picocli.CommandLine.Parameters;
             "UTF-16 are recognized. A JSON object may be on one line or on several, or be an element of an array.",
             "A file that can be read in two ways is refused before anything is written, and the message names the",
             "option that decides.",
+            "",
+            "--dry-run shows how the file is read, the first records as they would be stored, and every line that",
+            "would fail or be skipped. It writes nothing, and ends with the exit code of the import.",
+            "",
+            "--type stores a column as an exact JSON number or as an ISO date, and an empty cell of it as null.",
+            "If a cell such as 12.400 or 03/04/2026 can mean two things, the file is refused. A row that looks like",
+            "a total or a footer is not written. It counts as failed, unless --skip-footer is given.",
             "",
             "With --key or --key-template, the file may have any columns or fields. --value names the one that is",
             "the value. Without --value, a row is stored as a JSON object of strings, and a JSON object as it is",
@@ -71,6 +81,8 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli import customers.csv --key id --table customers",
             "  blockdb-cli import orders.csv.gz --key-template 'order/{year}/{id}'",
             "  blockdb-cli import bank.csv --key-template '{day}/{text}/{amount}/{#line}'",
+            "  blockdb-cli import bank.csv --key id --type amount=number --decimal-comma --skip-footer --dry-run",
+            "  blockdb-cli import bank.csv --key id --type booked=date --date-format dd.MM.yyyy",
             "  blockdb-cli import prices.csv --key item --table prices --unchanged skip",
             "  blockdb-cli import rates.tsv --key currency --value rate --strict",
             "  blockdb-cli import events.jsonl --key id",
@@ -86,8 +98,15 @@ public final class ImportCommand extends BaseCommand {
             Column.number("expired", ""),
             Column.number("resumed_behind_line", ""));
 
-    /** Failures that are printed with their line. Further ones are only counted. */
-    private static final int FAILURES_SHOWN = 20;
+    /** A dry run may use this part of the heap to remember keys. */
+    private static final int HEAP_PARTS = 4;
+
+    /**
+     * Where this run begins.
+     *
+     * @param written the entries that it wrote before it was interrupted
+     */
+    private record Start(Place from, Written written) {}
 
     /** What to do with a put to a versioned table if its value is already the newest one. */
     enum Unchanged {
@@ -105,6 +124,9 @@ public final class ImportCommand extends BaseCommand {
             paramLabel = "FILE",
             description = "The file; - reads standard input. Files packed by gzip are unpacked.")
     private String file;
+
+    @Option(names = "--dry-run", description = "Show what the import would do, and write nothing.")
+    private boolean dryRun;
 
     @Option(
             names = "--strict",
@@ -134,7 +156,7 @@ public final class ImportCommand extends BaseCommand {
 
     private @Nullable Place resumedAt;
 
-    /** The database to write to. Set before the first line is read. */
+    /** The database to write to. Set before the first line is read, unless a dry run finds none. */
     private @Nullable Database target;
 
     @Override
@@ -153,7 +175,10 @@ public final class ImportCommand extends BaseCommand {
         try (LineSource source = LineSource.open(file, session());
                 OperationInput operations = input.open(source, file, name, new LifetimeClock(this::lifetimeBegin))) {
             ImportJournal journal = journal(name);
-            Importer importer = database().loading(db -> run(db, source, operations, journal));
+            if (dryRun) {
+                return dryRun(source, operations, journal);
+            }
+            Importer importer = database().loading(db -> load(db, source, operations, journal));
             out().flush();
             print(importer, format, (System.nanoTime() - begun) / 1000);
             return importer.failed() == 0 ? ExitCode.DONE : ExitCode.NO;
@@ -184,48 +209,125 @@ public final class ImportCommand extends BaseCommand {
     }
 
     private long lifetimeBegin() throws IOException {
-        return Objects.requireNonNull(target).expiryAfter(Duration.ZERO);
+        Database db = target;
+        return db == null
+                ? ChronoUnit.MICROS.between(Instant.EPOCH, session().clock().instant())
+                : db.expiryAfter(Duration.ZERO);
     }
 
-    private Importer run(Database db, LineSource source, OperationInput input, @Nullable ImportJournal journal)
+    private Importer load(Database db, LineSource source, OperationInput operations, @Nullable ImportJournal journal)
             throws IOException {
-        target = db;
-        Place from = Place.start(0);
-        Written written = Written.nothing(db);
-        Place last = journal == null ? null : last(db, journal);
-        if (restart) {
-            from = Place.start(ImportJournal.runAfter(last));
-        } else if (journal != null && last != null) {
-            from = last;
-            written = journal.written(db, last.run());
-            input.skipTo(last.offset(), last.lines());
-            resumedAt = last;
-        }
+        Start start = start(db, operations, journal);
         try (ProgressBar bar = new ProgressBar(session(), "Importing", true)) {
             bar.startAt(source.bytesRead());
+            ImportProgress progress = new ImportProgress(messages(), bar, source.size());
             Importer importer = new Importer(
-                    db, journal, from, written, strict, unchanged == Unchanged.SKIP, listener(source, bar));
-            try (ImportReader reader =
-                    new ImportReader(input, source::bytesRead, session().clock(), batchSize)) {
-                ImportBatch batch = reader.take();
-                noteResumption(batch == null);
-                for (; batch != null; batch = reader.take()) {
-                    session().cancellation().check();
-                    importer.write(batch);
-                }
+                    new DatabaseTarget(db, start.written),
+                    journal,
+                    start.from,
+                    strict,
+                    unchanged == Unchanged.SKIP,
+                    progress);
+            try {
+                feed(importer, source, operations);
             } catch (IOException | Importer.StoppedException | Cancellation.CancelledException e) {
                 bar.clear();
                 messages()
                         .note("stopped at line %s; what was imported before is kept: %s"
-                                .formatted(Counts.format(importer.linesEnded()), summary(importer)));
+                                .formatted(Counts.format(importer.linesEnded()), importer.summary()));
                 throw e;
             }
-            long failed = importer.failed() - from.failed();
-            if (failed > FAILURES_SHOWN) {
-                bar.clear();
-                messages().note("%s could not be written in total".formatted(Counts.format(failed, "line")));
-            }
+            progress.end();
             return importer;
+        }
+    }
+
+    private int dryRun(LineSource source, OperationInput operations, @Nullable ImportJournal journal)
+            throws IOException {
+        try {
+            return database().reading(db -> {
+                if (db instanceof TransactionDatabase) {
+                    throw TransactionDatabase.refused();
+                }
+                return rehearse(db, start(db, operations, journal), source, operations);
+            });
+        } catch (NoDatabaseException e) {
+            return rehearse(null, new Start(Place.start(0, ""), new Written.InLedger(0, -1)), source, operations);
+        }
+    }
+
+    private int rehearse(@Nullable Database db, Start start, LineSource source, OperationInput operations)
+            throws IOException {
+        Rehearsal rehearsal =
+                new Rehearsal(db, start.written, Runtime.getRuntime().maxMemory() / HEAP_PARTS);
+        DryRunReport report = new DryRunReport(out(), format() == OutputFormat.JSON);
+        Importer importer = new Importer(rehearsal, null, start.from, strict, unchanged == Unchanged.SKIP, report);
+        report.begin(input.layout());
+        long stoppedAt = 0;
+        try {
+            feed(importer, source, operations);
+        } catch (Importer.StoppedException e) {
+            stoppedAt = e.line();
+            report.failed(e.line(), e.reason());
+        }
+        report.end(importer, stoppedAt, rehearsal.gaps());
+        return stoppedAt == 0 && importer.failed() == 0 ? ExitCode.DONE : ExitCode.NO;
+    }
+
+    /** Finds where this run begins, and moves the input there. */
+    private Start start(Database db, OperationInput operations, @Nullable ImportJournal journal) throws IOException {
+        target = db;
+        String types = ImportJournal.hashOfTypes(input.typeMeaning());
+        Written nothing = Written.nothing(db);
+        Place last = journal == null ? null : last(db, journal);
+        boolean otherTypes = last != null && !last.types().equals(types);
+        if (last != null && otherTypes && !restart && hasRecordsAfter(last)) {
+            throw new UsageException(("this file was imported up to line %s with another --type, --decimal-comma or"
+                            + " --date-format: continue with the options of that import, or read the whole file again"
+                            + " with --restart")
+                    .formatted(Counts.format(last.lines())));
+        }
+        if (journal == null || last == null || restart || otherTypes) {
+            return new Start(Place.start(ImportJournal.runAfter(last), types), nothing);
+        }
+        Written written = journal.written(db, last.run());
+        operations.skipTo(last.offset(), last.lines());
+        resumedAt = last;
+        return new Start(last, written);
+    }
+
+    /** Whether an import that came up to this place is unfinished. */
+    private boolean hasRecordsAfter(Place place) throws IOException {
+        try (LineSource source = LineSource.open(file, session());
+                OperationInput rest =
+                        input.open(source, file, table.toWrite(), session().clock())) {
+            rest.skipTo(place.offset(), place.lines());
+            while (rest.next()) {
+                try {
+                    if (rest.read() instanceof OperationLine) {
+                        return true;
+                    }
+                } catch (UsageException e) {
+                    // This row would not be written.
+                }
+            }
+            return false;
+        }
+    }
+
+    /** Hands all batches of the input to the importer. */
+    private void feed(Importer importer, LineSource source, OperationInput operations) throws IOException {
+        try (ImportReader reader =
+                new ImportReader(operations, source::bytesRead, session().clock(), batchSize)) {
+            ImportBatch batch = reader.take();
+            for (; batch != null && batch.lines() == 0; batch = reader.take()) {
+                importer.write(batch); // it has only skipped lines
+            }
+            noteResumption(batch == null);
+            for (; batch != null; batch = reader.take()) {
+                session().cancellation().check();
+                importer.write(batch);
+            }
         }
     }
 
@@ -268,46 +370,6 @@ public final class ImportCommand extends BaseCommand {
         }
     }
 
-    private Importer.Listener listener(LineSource source, ProgressBar bar) {
-        return new Importer.Listener() {
-            private final long begun = System.nanoTime();
-            private long lines;
-            private long failures;
-
-            @Override
-            public void failed(long line, String reason) {
-                failures++;
-                if (failures <= FAILURES_SHOWN) {
-                    bar.clear();
-                    messages().error("line " + line + ": " + reason);
-                } else if (failures == FAILURES_SHOWN + 1) {
-                    bar.clear();
-                    messages().note("more lines cannot be written; they are only counted");
-                }
-            }
-
-            @Override
-            public void reached(ImportBatch batch) {
-                lines += batch.lines();
-                if (bar.due()) {
-                    double seconds = (System.nanoTime() - begun) / 1e9;
-                    String speed = Counts.format((long) (lines / Math.max(seconds, 0.001)));
-                    String detail = Counts.format(lines, "line") + ", " + speed + "/s";
-                    bar.showWithTimeLeft(batch.bytesRead(), source.size(), detail);
-                }
-            }
-        };
-    }
-
-    private static String summary(Importer importer) {
-        return "imported %s, already there %s, failed %s%s"
-                .formatted(
-                        Counts.format(importer.imported()),
-                        Counts.format(importer.existing()),
-                        Counts.format(importer.failed()),
-                        importer.expired() == 0 ? "" : ", expired " + Counts.format(importer.expired()));
-    }
-
     private void print(Importer importer, OutputFormat format, long micros) throws IOException {
         Place resumed = resumedAt;
         if (format == OutputFormat.JSON) {
@@ -323,7 +385,7 @@ public final class ImportCommand extends BaseCommand {
             }
         } else {
             out().line("Read %s in %s: %s"
-                    .formatted(Counts.format(importer.lines(), "line"), TimeTaken.format(micros), summary(importer)));
+                    .formatted(Counts.format(importer.lines(), "line"), TimeTaken.format(micros), importer.summary()));
         }
     }
 }

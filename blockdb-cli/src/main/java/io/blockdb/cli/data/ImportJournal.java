@@ -38,10 +38,14 @@ import org.jspecify.annotations.Nullable;
  * <p>An id is the text {@code import/}, 32 hex digits of the name, and the numbers of a {@link Place}. A {@code /}
  * precedes each number. The run and the entries have 4 hex digits, the others 14. With fixed lengths, ids sort by run
  * and offset. Ids of an earlier version end after the lines.
+ *
+ * <p>The types of the columns are not a part of the name. Their hash ends the id, with 16 hex digits, if there are any.
+ * So an import finds an earlier one with other types, and can refuse to put two forms of rows into one table.
  */
 public final class ImportJournal {
     private static final TableName REQUESTS = TableName.of("_requests");
     private static final int NAME_BYTES = 16;
+    private static final int TYPES_BYTES = 8;
     private static final int SHORT_DIGITS = 4;
     private static final int LONG_DIGITS = 14;
     private static final int RUNS_MAX = 0xffff;
@@ -55,11 +59,17 @@ public final class ImportJournal {
      * @param failed how many of these lines could not be written
      * @param firstFailed number of the first of these; 0: there is none
      * @param entries how many entries the batch wrote, without the entry for its id
+     * @param types the hash of the types of the columns; empty if they have none
      */
-    public record Place(int run, long offset, long lines, long failed, long firstFailed, int entries) {
+    public record Place(int run, long offset, long lines, long failed, long firstFailed, int entries, String types) {
+        /** A place of an import whose columns have no types. */
+        public Place(int run, long offset, long lines, long failed, long firstFailed, int entries) {
+            this(run, offset, lines, failed, firstFailed, entries, "");
+        }
+
         /** Where a run starts. */
-        static Place start(int run) {
-            return new Place(run, 0, 0, 0, 0, 0);
+        static Place start(int run, String types) {
+            return new Place(run, 0, 0, 0, 0, 0, types);
         }
     }
 
@@ -129,6 +139,12 @@ public final class ImportJournal {
         return new ImportJournal(digest.digest());
     }
 
+    /** The hash of the options that convert cells; empty if there are none. */
+    static String hashOfTypes(String meaning) {
+        byte[] hash = sha256().digest(meaning.getBytes(StandardCharsets.UTF_8));
+        return meaning.isEmpty() ? "" : HexFormat.of().formatHex(hash, 0, TYPES_BYTES);
+    }
+
     private static MessageDigest sha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
@@ -189,7 +205,8 @@ public final class ImportJournal {
                 HexFormat.fromHexDigitsToLong(numbers[2]),
                 whole ? HexFormat.fromHexDigitsToLong(numbers[3]) : 0,
                 whole ? HexFormat.fromHexDigitsToLong(numbers[4]) : 0,
-                whole ? HexFormat.fromHexDigits(numbers[5]) : 0);
+                whole ? HexFormat.fromHexDigits(numbers[5]) : 0,
+                numbers.length > 6 ? numbers[6] : "");
     }
 
     /**
@@ -215,6 +232,6 @@ public final class ImportJournal {
                 hex.toHexDigits(end.failed(), LONG_DIGITS),
                 hex.toHexDigits(end.firstFailed(), LONG_DIGITS),
                 hex.toHexDigits(end.entries(), SHORT_DIGITS));
-        return (prefix + place).getBytes(StandardCharsets.US_ASCII);
+        return (prefix + place + (end.types().isEmpty() ? "" : "/" + end.types())).getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.cli.Failure;
+import io.blockdb.cli.Limits;
 import io.blockdb.cli.UsageException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * committed. At most {@link #AHEAD} + 2 batches are in memory.
  *
  * <p>A batch ends when it is full, and before a key that it already has. A batch with the same key twice would be
- * refused, but in a versioned table two puts of a key are two revisions.
+ * refused, but in a versioned table two puts of a key are two revisions. It also ends before a footer. So the journal
+ * does not count the footer as read, and the next run can treat it in another way.
  *
  * <p>Threading: one thread calls {@link #take} and {@link #close}, and does not use the input meanwhile.
  */
@@ -116,9 +118,13 @@ final class ImportReader implements AutoCloseable {
         InputLine line;
         try {
             line = input.read();
-        } catch (UsageException e) {
+        } catch (UsageException | UndecidedException e) {
             batch.refuse(input.line(), Failure.text(e));
             ended();
+            return;
+        }
+        if (line instanceof OtherLine other) {
+            leaveOut(other);
             return;
         }
         if (line instanceof TableLine table) {
@@ -130,7 +136,7 @@ final class ImportReader implements AutoCloseable {
         }
         OperationLine operation = (OperationLine) line;
         if (operation.expiresAt() != 0 && operation.expiresAt() <= now()) {
-            batch.expire();
+            batch.expire(operation.line());
         } else {
             if (!batch.takes(operation)) {
                 cut();
@@ -142,6 +148,19 @@ final class ImportReader implements AutoCloseable {
             }
         }
         ended();
+    }
+
+    private void leaveOut(OtherLine line) {
+        if (line.kind() != OtherLine.Kind.SKIPPED && !batch.operations().isEmpty()
+                || batch.skipped().size() >= Limits.BATCH_OPERATIONS) {
+            cut();
+        }
+        if (line.kind() == OtherLine.Kind.DOUBTFUL) {
+            batch.refuse(line.line(), line.reason());
+            ended();
+        } else {
+            batch.skip(line);
+        }
     }
 
     private long now() {
@@ -156,7 +175,7 @@ final class ImportReader implements AutoCloseable {
     }
 
     private void cut() {
-        if (batch.lines() > 0) {
+        if (batch.lines() > 0 || !batch.skipped().isEmpty()) {
             put(batch);
             batch = new ImportBatch();
         }

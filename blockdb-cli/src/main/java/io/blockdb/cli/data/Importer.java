@@ -1,10 +1,8 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.cli.Failure;
-import io.blockdb.cli.TablePolicies;
 import io.blockdb.cli.data.ImportJournal.Place;
-import io.blockdb.cli.database.Database;
-import io.blockdb.db.Commit;
+import io.blockdb.cli.output.Counts;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import java.io.IOException;
@@ -13,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the batches of an import.
+ * Writes the batches of an import to its target.
  *
  * <p>If a batch is refused, it is written again without the operations that the refusal names, until it is accepted. So
  * all valid operations of a batch are committed together. Their request id says how far the import has come, and keeps
@@ -21,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If a write-once table already has the key and value of a line, another import wrote them, or an earlier line of
  * this import did. The second case is a failure: the line may be another event that only looks the same, such as a
- * second purchase. {@link Written} tells the cases apart, and for recent lines
+ * second purchase. {@link ImportTarget#wrote} tells the cases apart, and for recent lines
  * {@link ImportBatch#earlier}.
  *
  * <p>Threading: one thread at a time.
@@ -32,28 +30,41 @@ final class Importer {
         /** A line was left out. */
         void failed(long line, String reason);
 
-        /** Everything up to the end of this batch was handled. */
-        void reached(ImportBatch batch);
+        /** A line was not written, and that is no failure. */
+        void skipped(OtherLine line);
+
+        /** Everything up to the end of this batch was handled. It has lost its refused operations. */
+        void reached(ImportBatch batch) throws IOException;
     }
 
     /** A line cannot be written, and the import is strict. */
     static final class StoppedException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
+        private final long line;
+        private final String reason;
+
         StoppedException(long line, String reason) {
             super("line " + line + ": " + reason);
+            this.line = line;
+            this.reason = reason;
+        }
+
+        long line() {
+            return line;
+        }
+
+        String reason() {
+            return reason;
         }
     }
 
-    private final Database db;
-    private final TablePolicies policies;
+    private final ImportTarget target;
     private final @Nullable ImportJournal journal;
-    private final int run;
+    private final Place from;
     private final boolean strict;
-    private final @Nullable UnchangedRows unchanged;
+    private final boolean skipUnchanged;
     private final Listener listener;
-
-    private Written written;
 
     private long lines;
     private long imported;
@@ -66,27 +77,23 @@ final class Importer {
     /**
      * @param journal makes the request ids that say how far the import has come; null: there are none
      * @param from where the import begins or continues
-     * @param written the entries that this run of the import has written before {@code from}
      * @param strict whether to stop at the first line that cannot be written
      * @param skipUnchanged whether to leave out operations that change nothing in a versioned table
      */
     Importer(
-            Database db,
+            ImportTarget target,
             @Nullable ImportJournal journal,
             Place from,
-            Written written,
             boolean strict,
             boolean skipUnchanged,
             Listener listener) {
-        this.db = db;
-        this.policies = new TablePolicies(db);
+        this.target = target;
         this.journal = journal;
-        this.run = from.run();
+        this.from = from;
         this.failed = from.failed();
         this.firstFailed = from.firstFailed();
-        this.written = written;
         this.strict = strict;
-        this.unchanged = skipUnchanged ? new UnchangedRows(db, policies) : null;
+        this.skipUnchanged = skipUnchanged;
         this.listener = listener;
     }
 
@@ -122,6 +129,16 @@ final class Importer {
         return linesEnded;
     }
 
+    /** The counts, for people. */
+    String summary() {
+        return "imported %s, already there %s, failed %s%s"
+                .formatted(
+                        Counts.format(imported),
+                        Counts.format(existing),
+                        Counts.format(failed),
+                        expired == 0 ? "" : ", expired " + Counts.format(expired));
+    }
+
     /**
      * Writes a batch.
      *
@@ -132,13 +149,14 @@ final class Importer {
         for (ImportBatch.Refused refused : batch.refused()) {
             fail(refused.line(), refused.reason());
         }
+        batch.skipped().forEach(listener::skipped);
         TableLine table = batch.table();
         if (table != null) {
             create(table);
         }
-        if (unchanged != null) {
-            List<Integer> same = unchanged.find(batch.operations());
-            existing += same.size();
+        if (skipUnchanged && !batch.operations().isEmpty()) {
+            List<Integer> same = target.unchanged(batch.operations());
+            same.forEach(number -> alreadyThere(batch.operations().get(number)));
             batch.leaveOut(same);
         }
         while (!batch.operations().isEmpty() && !commit(batch)) {
@@ -146,17 +164,16 @@ final class Importer {
         }
         lines += batch.lines();
         expired += batch.expired();
-        linesEnded = batch.linesEnded();
+        linesEnded = Math.max(linesEnded, batch.linesEnded());
         listener.reached(batch);
     }
 
     private void create(TableLine table) throws IOException {
-        policies.forget();
         try {
-            if (db.createTable(table.table(), table.policy(), table.erasable()).existing()) {
-                existing++;
-            } else {
+            if (target.create(table)) {
                 imported++;
+            } else {
+                alreadyThere(table);
             }
         } catch (RefusedException e) {
             fail(table.line(), Failure.text(e));
@@ -168,17 +185,19 @@ final class Importer {
         if (journal != null) {
             batch.writes()
                     .requestId(journal.requestId(new Place(
-                            run, batch.offset(), batch.linesEnded(), failed, firstFailed, operations.size())));
+                            from.run(),
+                            batch.offset(),
+                            batch.linesEnded(),
+                            failed,
+                            firstFailed,
+                            operations.size(),
+                            from.types())));
         }
         try {
-            Commit commit = db.write(batch.writes());
-            if (!commit.existing()) {
-                imported += operations.size();
-                written = written.and(commit);
-                return true;
-            }
-            for (int i = 0; i < operations.size(); i++) {
-                countExisting(batch, operations.get(i), written.contains(commit, i));
+            List<Boolean> own = target.write(batch);
+            imported += own.isEmpty() ? operations.size() : 0;
+            for (int i = 0; i < own.size(); i++) {
+                countExisting(batch, operations.get(i), own.get(i));
             }
             return true;
         } catch (RefusedException e) {
@@ -203,6 +222,7 @@ final class Importer {
             OperationLine operation = operations.get(number);
             if (e.reason() == Reason.EXPIRED) {
                 expired++;
+                listener.skipped(OtherLine.skipped(operation.line(), ImportBatch.EXPIRED));
             } else {
                 fail(operation.line(), operation.complaint(e));
             }
@@ -212,7 +232,7 @@ final class Importer {
 
     /** Counts operations whose entries are already there. */
     private void countExisting(ImportBatch batch, List<OperationLine> operations) throws IOException {
-        List<Boolean> own = written.contains(db, operations);
+        List<Boolean> own = target.wrote(operations);
         for (int i = 0; i < operations.size(); i++) {
             countExisting(batch, operations.get(i), own.get(i));
         }
@@ -227,14 +247,19 @@ final class Importer {
         long earlier = batch.earlier(operation);
         boolean repeated = earlier != 0 || own;
         // A versioned table accepts every put. If an entry is already there, its batch was sent before.
-        if (!repeated || policies.isVersioned(operation.table())) {
-            existing++;
+        if (!repeated || target.isVersioned(operation.table())) {
+            alreadyThere(operation);
             return;
         }
         fail(
                 operation.line(),
                 "%s has the same key and value, and only one of them is written; {#line} in --key-template gives each row its own key"
                         .formatted(earlier == 0 ? "an earlier line" : "line " + earlier));
+    }
+
+    private void alreadyThere(InputLine line) {
+        existing++;
+        listener.skipped(OtherLine.skipped(line.line(), "it is already there"));
     }
 
     private void fail(long line, String reason) {

@@ -2,6 +2,7 @@ package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.UsageException;
+import io.blockdb.cli.data.RowOperations.Footer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,9 +13,11 @@ import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options for the format of an imported file, and for the fields that are its key and value. */
@@ -70,7 +73,9 @@ final class InputOptions {
             description = "The names of the columns, as in id,text,amount, for a file without a header.")
     private @Nullable String columns;
 
-    @Option(names = "--pad", description = "Treat missing cells at the end of a row as empty.")
+    @Option(
+            names = "--pad",
+            description = "Treat missing cells at the end of a row as empty, and ignore further empty ones.")
     private boolean pad;
 
     @Option(
@@ -78,8 +83,16 @@ final class InputOptions {
             description = "Treat \\t, \\n, \\r and \\\\ in cells as escapes, and quotes as ordinary characters.")
     private boolean escapes;
 
+    @Mixin
+    private TypeOptions types;
+
+    @Mixin
+    private FooterOption footer;
+
     private @Nullable InputText text;
-    private @Nullable JsonDocument document;
+    private @Nullable Layout layout;
+    /** Checks the text before anything is written; null if only its encoding is checked. */
+    private ImportJournal.@Nullable Content furtherCheck;
     /** What was recognized in the file and decides how it is read. */
     private final List<String> found = new ArrayList<>();
 
@@ -94,17 +107,26 @@ final class InputOptions {
         KeyTemplate key = key();
         DataFormat format = format(file);
         TableSearch.Shape shape = shape(format);
+        if (key == null && !types.names().isEmpty()) {
+            throw new UsageException("--type needs --key or --key-template");
+        }
         found.clear();
-        document = null;
+        furtherCheck = null;
         try {
             InputText opened = InputText.open(source, encoding);
             text = opened;
             if (!opened.charset().equals(StandardCharsets.UTF_8)) {
                 found.add("encoding " + opened.charset());
             }
-            return format == DataFormat.JSONL
-                    ? objects(opened, source.isFile(), key, name, clock)
+            layout = new Layout(format, opened.charset(), null, List.of(), List.of());
+            OperationInput operations = format == DataFormat.JSONL
+                    ? objects(opened, key, name, clock)
                     : rows(opened, shape, key, name, clock);
+            // A pipe cannot be read twice. The beginning of a table can be checked, but not that of a JSON text.
+            if (furtherCheck != null && !source.isFile() && (opened.whole() || format != DataFormat.JSONL)) {
+                furtherCheck.read(new ByteArrayInputStream(opened.head()));
+            }
+            return operations;
         } catch (UsageException e) {
             throw about(file, e);
         }
@@ -118,43 +140,40 @@ final class InputOptions {
      * Reads the whole file once more, to check it before anything is written.
      *
      * @param again the same file, from its beginning
-     * @throws UsageException if the text does not fit the encoding, or is not valid JSON
+     * @throws UsageException if the text does not fit the encoding, is not valid JSON, or has a cell that can
+     *     mean two things
      */
     void check(String file, InputStream again) throws IOException {
         if (text == null) {
             throw new IllegalStateException("the file is not open");
         }
         try {
-            text.check(LineSource.unpacked(file, again), document);
+            text.check(LineSource.unpacked(file, again), furtherCheck == null ? content -> {} : furtherCheck);
         } catch (UsageException e) {
             throw about(file, e);
         }
     }
 
-    private OperationInput objects(
-            InputText opened, boolean isFile, @Nullable KeyTemplate key, TableName name, InstantSource clock)
+    private OperationInput objects(InputText opened, @Nullable KeyTemplate key, TableName name, InstantSource clock)
             throws IOException {
         refuseRows(opened);
-        Set<String> wanted = new LinkedHashSet<>();
-        if (key == null) {
-            wanted.add("key");
-        } else {
-            key.parts().stream().filter(KeyTemplate.Part::isField).forEach(part -> wanted.add(part.text()));
-        }
-        if (valueField != null) {
-            wanted.add(valueField);
-        }
         if (isDocument(opened)) {
             found.add("document");
-            if (isFile) {
-                document = new JsonDocument(wanted);
-            } else if (opened.whole()) {
-                new JsonDocument(wanted).check(new ByteArrayInputStream(opened.head()));
-            }
+            furtherCheck = new JsonDocument(key == null ? Set.of("key") : fields(key))::check;
         }
         JsonOperations.Mapping mapping =
                 key == null ? new OperationParser(name, clock)::parseAny : new KeyedLines(name, key, valueField);
         return new JsonOperations(new JsonInput(opened.content()), mapping);
+    }
+
+    /** The fields that the key and the value need. */
+    private Set<String> fields(KeyTemplate key) {
+        Set<String> fields = new LinkedHashSet<>();
+        key.parts().stream().filter(KeyTemplate.Part::isField).forEach(part -> fields.add(part.text()));
+        if (valueField != null) {
+            fields.add(valueField);
+        }
+        return fields;
     }
 
     /**
@@ -202,23 +221,68 @@ final class InputOptions {
             throw new UsageException("this is a table drawn with characters, for people to read:"
                     + " 'psql --csv' and 'mysql -B' write tables for programs");
         }
-        TableSearch search = new TableSearch(
-                opened.head(),
-                shape,
-                header -> key == null ? ExportedRows.fits(header) : KeyedRows.fits(header, key, valueField));
-        TableSearch.Table table = search.find();
+        Set<String> named = key == null ? Set.of("key") : fields(key);
+        Set<String> wanted = named.isEmpty() ? Set.copyOf(types.names()) : named;
+        TableSearch.Table table = new TableSearch(
+                        opened.head(),
+                        shape,
+                        header -> key == null
+                                ? ExportedRows.fits(header)
+                                : wanted.stream().allMatch(header::has))
+                .find();
         if (table.line() != 1 || !table.dialect().equals(shape.usual() == ',' ? Dialect.CSV : Dialect.EXPORTED_TSV)) {
             found.add("line " + table.line() + ", " + table.dialect());
         }
         Header header = table.header();
-        RowMapping mapping =
-                key == null ? new ExportedRows(name, clock, header) : new KeyedRows(name, header, key, valueField);
-        DelimitedInput rows = new DelimitedInput(opened.content(), table.dialect());
-        rows.skipTo(table.offset(), table.lines());
-        return new RowOperations(rows, header, mapping);
+        RowMapping mapping = key == null
+                ? new ExportedRows(name, clock, header)
+                : new KeyedRows(name, header, key, valueField, types.columns(header));
+        // Somebody who writes --key 1 may mean the first column of a file without a header.
+        if (table.line() > 0 && shape.headerLine() == 0 && wanted.stream().allMatch(Cells::isFigure)) {
+            HeaderCheck.require(table);
+        }
+        List<TypedColumn> typed = types.columns(header);
+        Totals totals = key == null ? null : new Totals(header, table.body());
+        layout = new Layout(
+                layout().format(), opened.charset(), table, typed, opened.titles(table.lines(), table.line()));
+        if (key != null && !typed.isEmpty()) {
+            RowMapping checked = new KeyedRows(name, header, key, valueField, typed);
+            furtherCheck = content -> refuseUndecided(rows(content, table, checked, totals));
+        }
+        return rows(opened.content(), table, mapping, totals);
     }
 
-    /** Everything that decides how a line is read. An interrupted import continues only if all of this is the same. */
+    private RowOperations rows(
+            InputStream content, TableSearch.Table table, RowMapping mapping, @Nullable Totals totals)
+            throws IOException {
+        DelimitedInput rows = new DelimitedInput(content, table.dialect());
+        rows.skipTo(table.offset(), table.lines());
+        return new RowOperations(rows, table, mapping, totals, footer.footer());
+    }
+
+    private static void refuseUndecided(OperationInput rows) throws IOException {
+        while (rows.next()) {
+            try {
+                rows.read();
+            } catch (UndecidedException e) {
+                throw new UsageException("line " + rows.line() + ": " + e.getMessage() + "; nothing was written");
+            } catch (UsageException e) {
+                // Only this row fails. The import reports it.
+            }
+        }
+    }
+
+    /** How the file that was opened last is read. */
+    Layout layout() {
+        return Objects.requireNonNull(layout);
+    }
+
+    /** Everything that decides how cells are converted; empty if none is. */
+    String typeMeaning() {
+        return types.meaning(layout().typed());
+    }
+
+    /** Everything that decides how a line is split. An interrupted import continues only if all of this is the same. */
     List<String> meaning(String file, TableName name) {
         List<String> meaning = new ArrayList<>(Arrays.asList(
                 format(file).toString(),
@@ -239,12 +303,15 @@ final class InputOptions {
     private DataFormat format(String file) {
         DataFormat format = DataFormat.of(inputFormat, file);
         boolean table = separator != null || headerLine != null || columns != null || pad || escapes;
-        if (format != DataFormat.JSONL || !table) {
+        boolean footed = !footer.footer().equals(Footer.UNKNOWN);
+        boolean typed = !types.names().isEmpty();
+        if (format != DataFormat.JSONL || !table && !footed && !typed) {
             return format;
         }
         if (inputFormat != null || file.toLowerCase(Locale.ROOT).matches(".*\\.(json|jsonl|ndjson)(\\.gz)?")) {
             throw new UsageException(
-                    "--separator, --header-line, --columns, --pad and --escapes are for --format csv and tsv");
+                    (table ? "--separator, --header-line, --columns, --pad and --escapes" : "--type and --skip-footer")
+                            + " are for --format csv and tsv");
         }
         return DataFormat.CSV;
     }

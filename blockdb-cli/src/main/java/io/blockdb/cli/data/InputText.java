@@ -7,7 +7,9 @@ import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,17 +74,14 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
      * Reads the whole input once more to check it.
      *
      * @param again the same input, unpacked
-     * @param document checks one JSON text; null if the input is not one
-     * @throws UsageException if the text does not fit its encoding, or is not valid JSON
+     * @param content checks the text further; it may stop before the end
+     * @throws UsageException if the text does not fit its encoding, or fails the further check
      */
-    void check(InputStream again, @Nullable JsonDocument document) throws IOException {
+    void check(InputStream again, ImportJournal.Content content) throws IOException {
         TextInput text = new TextInput(again, charset);
         try {
-            if (document != null) {
-                document.check(text);
-            } else {
-                text.check();
-            }
+            content.read(text);
+            text.check();
         } catch (TextInput.EncodingException e) {
             throw refusal(e);
         }
@@ -90,6 +89,22 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
 
     private static UsageException refusal(TextInput.EncodingException e) {
         return new UsageException(e.getMessage() + "; nothing was written");
+    }
+
+    /** The lines that are not blank among the first ones, except the header. */
+    List<OtherLine> titles(long lines, long header) {
+        List<String> first = new String(head, StandardCharsets.UTF_8)
+                .replace("\ufeff", "")
+                .lines()
+                .limit(lines)
+                .toList();
+        List<OtherLine> titles = new ArrayList<>();
+        for (int i = 0; i < first.size(); i++) {
+            if ((header == 0 || i + 1 < header) && !first.get(i).isBlank()) {
+                titles.add(OtherLine.skipped(i + 1, Cells.shown(first.get(i)) + " is above the table"));
+            }
+        }
+        return titles;
     }
 
     /** The first line that is not blank, without blanks around it; empty if there is none. */

@@ -10,14 +10,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads rows with any columns. The key is made of some columns. The value is one column, or a JSON object of strings
- * with all columns in their order.
+ * Reads rows with any columns. The key is made of some columns. The value is one column, or a JSON object
+ * with all columns in their order. A typed column is converted wherever it is used, also in the key.
  *
  * <p>Threading: one thread at a time.
  */
 final class KeyedRows implements RowMapping {
-    private static final byte[] LAST = "\"}".getBytes(StandardCharsets.US_ASCII);
-
     private final TableName table;
     private final Header header;
     private static final int FIXED = -1;
@@ -35,13 +33,19 @@ final class KeyedRows implements RowMapping {
     /** The JSON before the value of each column. */
     private final byte[][] jsonBefore;
 
+    private final List<TypedColumn> typed;
+    /** For each column, its type; null for text. */
+    private final @Nullable TypedColumn[] types;
+    /** For each column, the converted cell of the current row; null for text. */
+    private final @Nullable String[] converted;
+
     private final ByteText text = new ByteText();
 
     /**
      * @param value the name of the column that is the value; null: all columns
      * @throws UsageException if a column is missing
      */
-    KeyedRows(TableName table, Header header, KeyTemplate key, @Nullable String value) {
+    KeyedRows(TableName table, Header header, KeyTemplate key, @Nullable String value, List<TypedColumn> typed) {
         this.table = table;
         this.header = header;
         List<KeyTemplate.Part> parts = key.parts();
@@ -56,20 +60,21 @@ final class KeyedRows implements RowMapping {
         this.jsonBefore = new byte[header.names().size()][];
         for (int i = 0; i < jsonBefore.length; i++) {
             byte[] name = header.names().get(i).getBytes(StandardCharsets.UTF_8);
-            text.clear().append(i == 0 ? "{\"" : "\",\"").appendJson(name, 0, name.length);
-            jsonBefore[i] = text.append("\":\"").toBytes();
+            text.clear().append(i == 0 ? "{\"" : ",\"").appendJson(name, 0, name.length);
+            jsonBefore[i] = text.append("\":").toBytes();
         }
-    }
-
-    /** Whether a header has all columns for the key and the value. */
-    static boolean fits(Header header, KeyTemplate key, @Nullable String value) {
-        return (value == null || header.has(value))
-                && key.parts().stream().allMatch(part -> !part.isField() || header.has(part.text()));
+        this.typed = typed;
+        this.types = new TypedColumn[jsonBefore.length];
+        this.converted = new String[jsonBefore.length];
+        typed.forEach(column -> types[column.index()] = column);
     }
 
     @Override
     public InputLine map(DelimitedInput row) {
         header.check(row);
+        for (TypedColumn column : typed) {
+            converted[column.index()] = column.convert(row);
+        }
         byte[] key = Limits.key(key(row));
         byte[] value = Limits.value(valueColumn < 0 ? object(row) : column(row, valueColumn));
         return new OperationLine(row.line(), false, table, key, value, 0);
@@ -84,18 +89,26 @@ final class KeyedRows implements RowMapping {
             } else if (column == LINE) {
                 text.append(KeyTemplate.lineNumber(row.line()));
             } else {
-                check(row, column);
-                text.append(row.array(), row.start(column), row.end(column));
+                append(row, column);
             }
         }
         return text.toBytes();
     }
 
     private byte[] column(DelimitedInput row, int column) {
-        check(row, column);
-        return text.clear()
-                .append(row.array(), row.start(column), row.end(column))
-                .toBytes();
+        text.clear();
+        append(row, column);
+        return text.toBytes();
+    }
+
+    private void append(DelimitedInput row, int column) {
+        String cell = converted[column];
+        if (cell != null) {
+            text.append(cell);
+        } else {
+            check(row, column);
+            text.append(row.array(), row.start(column), row.end(column));
+        }
     }
 
     private byte[] object(DelimitedInput row) {
@@ -105,11 +118,18 @@ final class KeyedRows implements RowMapping {
                 continue; // a column without a name and without a value
             }
             text.append(jsonBefore[i]);
-            if (!text.appendJson(row.array(), row.start(i), row.end(i))) {
+            TypedColumn type = types[i];
+            String cell = converted[i];
+            if (type != null && cell != null) {
+                text.append(type.json(cell));
+                continue;
+            }
+            if (!text.append((byte) '"').appendJson(row.array(), row.start(i), row.end(i))) {
                 check(row, i);
             }
+            text.append((byte) '"');
         }
-        return text.append(LAST).toBytes();
+        return text.append((byte) '}').toBytes();
     }
 
     private void check(DelimitedInput row, int column) {

@@ -12,9 +12,10 @@ interface OperationInput extends Closeable {
     long line();
 
     /**
-     * Returns the operation or the table that the line describes.
+     * Returns what the line describes.
      *
      * @throws io.blockdb.cli.UsageException if the line is malformed or cannot be written
+     * @throws UndecidedException if a cell can mean two things
      */
     InputLine read() throws IOException;
 

@@ -54,9 +54,17 @@ final class RecentLines {
     }
 
     private static long hash(OperationLine operation) {
-        long hash = (FNV_OFFSET ^ operation.table().hashCode()) * FNV_PRIME;
-        hash = add(hash, operation.key());
-        return add((hash ^ operation.key().length) * FNV_PRIME, operation.value());
+        return add((hashOfKey(operation) ^ operation.key().length) * FNV_PRIME, operation.value());
+    }
+
+    /** A hash of the table and the key. */
+    static long hashOfKey(OperationLine operation) {
+        return hash(operation.table().hashCode(), operation.key());
+    }
+
+    /** A hash of a number and some bytes. */
+    static long hash(long number, byte[] bytes) {
+        return add((FNV_OFFSET ^ number) * FNV_PRIME, bytes);
     }
 
     /** FNV-1a. */

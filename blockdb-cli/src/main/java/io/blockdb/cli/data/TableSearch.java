@@ -46,13 +46,20 @@ final class TableSearch {
      * @param line the number of the header's line; 0: there is no header
      * @param offset where the rows begin, in bytes
      * @param lines how many lines end before the rows
+     * @param body the cells of the first rows
      */
-    record Table(Dialect dialect, Header header, long line, long offset, long lines) {}
+    record Table(Dialect dialect, Header header, long line, long offset, long lines, List<List<String>> body) {}
 
     private record Row(List<String> cells, @Nullable String problem, long line, long offset, long lines) {
         /** How many cells are not empty. */
         long filled() {
-            return cells.stream().filter(cell -> !cell.isBlank()).count();
+            return Cells.filled(cells);
+        }
+
+        /** The row without empty cells beyond a width. */
+        Row trimmed(int width) {
+            boolean longer = cells.size() > width && Cells.filled(cells.subList(width, cells.size())) == 0;
+            return longer ? new Row(cells.subList(0, width), problem, line, offset, lines) : this;
         }
 
         /** Whether a cell is a number or a date. In a header, none is. */
@@ -208,10 +215,7 @@ final class TableSearch {
                 input.skipTo(offset, lines);
             }
             while (rows.size() < ROWS_MAX && input.next()) {
-                List<String> cells = new ArrayList<>();
-                for (int i = 0; input.problem() == null && i < input.count(); i++) {
-                    cells.add(String.valueOf(input.text(i)));
-                }
+                List<String> cells = Cells.of(input);
                 Row row = new Row(cells, input.problem(), input.line(), input.offset(), input.linesEnded());
                 if (row.problem() != null || cells.stream().anyMatch(cell -> !cell.isBlank())) {
                     rows.add(row);
@@ -263,20 +267,20 @@ final class TableSearch {
         return !rows.isEmpty() && rows.stream().allMatch(row -> row.cells().size() == width);
     }
 
+    /** The rows without the shorter ones at the end, which may be a footer, and without separators after their cells. */
+    private static List<Row> records(List<Row> rows, int width) {
+        int end = rows.size();
+        while (end > 0 && rows.get(end - 1).cells().size() < width) {
+            end--;
+        }
+        return rows.subList(0, end).stream().map(row -> row.trimmed(width)).toList();
+    }
+
     /** @param body the first rows after the header */
     private Table table(Dialect dialect, Row row, List<Row> body) {
-        Header header = Header.of(row.cells(), shape.pad());
-        // Some programs write a separator at the end of each row, but not of the header.
-        int width = body.isEmpty() ? 0 : body.get(0).cells().size();
-        int names = row.cells().size();
-        if (width > names
-                && isBody(body, width)
-                && body.stream()
-                        .allMatch(each ->
-                                each.cells().subList(names, width).stream().allMatch(String::isEmpty))) {
-            header = header.widened(width);
-        }
-        return new Table(dialect, header, row.line(), row.offset(), row.lines());
+        List<List<String>> cells = body.stream().map(Row::cells).toList();
+        Header header = Header.of(row.cells(), shape.pad()).fitted(cells);
+        return new Table(dialect, header, row.line(), row.offset(), row.lines(), cells);
     }
 
     /** The table whose first row looks most like a header. The caller's message then names the missing columns. */
@@ -313,6 +317,7 @@ final class TableSearch {
     /** The table if the user named no column: only one separator may divide all rows into equally many cells. */
     private Table byShape() throws IOException {
         List<Table> fitting = new ArrayList<>();
+        List<Table> possible = new ArrayList<>();
         boolean plain = true;
         for (Dialect dialect : dialects()) {
             List<Row> rows = rows(dialect);
@@ -321,12 +326,16 @@ final class TableSearch {
             }
             Row first = rows.get(0);
             int width = first.cells().size();
-            boolean alike = isBody(rows, width) && rows.stream().allMatch(row -> row.filled() <= first.filled());
-            if (width > 1 && (shape.headerLine() > 0 || alike)) {
-                fitting.add(table(dialect, first, rows.subList(1, rows.size())));
+            List<Row> body = rows.subList(1, rows.size());
+            boolean fullest = body.stream().allMatch(row -> row.filled() <= first.filled());
+            if (width > 1 && (shape.headerLine() > 0 || fullest && isBody(rows, width))) {
+                fitting.add(table(dialect, first, body));
+            } else if (width > 1 && fullest && isBody(records(body, width), width)) {
+                possible.add(table(dialect, first, body));
             }
             plain &= isBody(rows, 1);
         }
+        fitting = fitting.isEmpty() ? possible : fitting;
         if (fitting.size() > 1) {
             throw doubtful(fitting.get(0).dialect(), fitting.get(1).dialect());
         }
@@ -334,7 +343,12 @@ final class TableSearch {
             throw new UsageException("the first row does not have as many cells as the others, and you named no column:"
                     + " name the line of the header with --header-line");
         }
-        return fitting.isEmpty() ? likeliest() : fitting.get(0);
+        if (!fitting.isEmpty()) {
+            return fitting.get(0);
+        }
+        Dialect usual = dialects().get(0);
+        List<Row> rows = rows(usual);
+        return plain ? table(usual, rows.get(0), rows.subList(1, rows.size())) : likeliest();
     }
 
     private static UsageException doubtful(Dialect one, Dialect other) {
@@ -362,7 +376,8 @@ final class TableSearch {
             first = first == null ? rows.get(0) : first;
             if (isBody(rows, columns.size())) {
                 fitting.add(dialect);
-            } else if (rows.stream().anyMatch(row -> row.cells().size() == columns.size())) {
+            } else if (rows.stream()
+                    .anyMatch(row -> row.trimmed(columns.size()).cells().size() == columns.size())) {
                 possible.add(dialect);
             }
         }
@@ -376,6 +391,6 @@ final class TableSearch {
             throw doubtful(fitting.get(0), fitting.get(1));
         }
         Dialect dialect = fitting.isEmpty() ? dialects().get(0) : fitting.get(0);
-        return new Table(dialect, Header.of(columns, shape.pad()), 0, offset, lines);
+        return table(dialect, new Row(columns, null, 0, offset, lines), rows(dialect));
     }
 }

@@ -141,9 +141,7 @@ final class TextInput extends InputStream {
         byte[] found = new byte[Math.min(length, encoded.remaining())];
         encoded.duplicate().get(found);
         String bytes = HexFormat.ofDelimiter(" ").withPrefix("0x").formatHex(found);
-        String way = charset.equals(StandardCharsets.UTF_8)
-                ? "set its encoding, such as --encoding windows-1252"
-                : "try another --encoding";
+        String way = charset.equals(StandardCharsets.UTF_8) ? EncodingHint.of(encoded) : "try another --encoding";
         return new EncodingException(
                 "line " + (lines + 1) + " is not " + charset.name() + " (found " + bytes + "): " + way);
     }

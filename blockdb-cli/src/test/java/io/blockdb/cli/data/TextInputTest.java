@@ -2,12 +2,14 @@ package io.blockdb.cli.data;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class TextInputTest {
@@ -39,9 +41,21 @@ final class TextInputTest {
             TextInput input = new TextInput(new ByteArrayInputStream(cut), StandardCharsets.UTF_8);
             assertEquals(TEXT + "x\r", new String(input.readNBytes(good.length + 2), StandardCharsets.UTF_8));
             IOException thrown = assertThrows(TextInput.EncodingException.class, input::read);
-            assertEquals(
-                    "line 20002 is not UTF-8 (found 0xe2 0x82): set its encoding, such as --encoding" + " windows-1252",
-                    thrown.getMessage());
+            String message = String.valueOf(thrown.getMessage());
+            assertTrue(message.startsWith("line 20002 is not UTF-8 (found 0xe2 0x82): name its encoding"), message);
         }
+    }
+
+    @Test
+    void theHintShowsTheWordInItsEncoding() {
+        Map.of("windows-1250", "Łódź", "windows-1251", "Сумма", "x-MacRoman", "Bäcker", "Shift_JIS", "東京都千代田区の銀行")
+                .forEach((name, word) -> {
+                    byte[] row = ("1;" + word + ";5\n").getBytes(Charset.forName(name));
+                    TextInput input = new TextInput(new ByteArrayInputStream(row), StandardCharsets.UTF_8);
+                    String message = String.valueOf(
+                            assertThrows(IOException.class, input::check).getMessage());
+                    String start = word.substring(0, Math.min(6, word.length()));
+                    assertTrue(message.contains("'" + start + "' in " + name), message);
+                });
     }
 }

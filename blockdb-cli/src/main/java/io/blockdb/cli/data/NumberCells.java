@@ -20,11 +20,11 @@ final class NumberCells {
         private final Pattern digits;
         private final String example;
 
-        /** Groups have three digits. In India, all but the last one have two. */
+        /** Groups have three digits. In India, all but the last one have two. An exponent excludes groups. */
         Mark(char mark, char thousands, String example) {
             String grouped = "[1-9]\\d{0,2}(?<gap>[" + thousands + " '\u2019])"
                     + "(?:(?:\\d{3}\\k<gap>)*|(?<!\\d{3}.)(?:\\d{2}\\k<gap>)+)\\d{3}";
-            this.digits = Pattern.compile("(?<whole>\\d*|" + grouped + ")(?:[" + mark + "](?<fraction>\\d+))?"
+            this.digits = Pattern.compile("(?<whole>\\d*|" + grouped + "(?!.*[eE]))(?:[" + mark + "](?<fraction>\\d+))?"
                     + "(?<exponent>[eE][-+]?\\d{1,3})?");
             this.example = example;
         }

@@ -80,6 +80,7 @@ final class NumberCellsTest {
         reads(Mark.POINT, "12400", "12,400");
         reads(Mark.COMMA, "12400", "12.400");
         reads(Mark.COMMA, "12.400", "12,400");
+        reads(null, "-8.025E+01", "-8.025E+01");
         reads(null, "0.125", "0.125");
         reads(null, "1234.567", "1234.567");
     }

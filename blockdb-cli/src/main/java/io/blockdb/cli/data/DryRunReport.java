@@ -3,7 +3,6 @@ package io.blockdb.cli.data;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.StreamWriteFeature;
-import io.blockdb.cli.data.TypedColumn.Type;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.Text;
@@ -51,10 +50,12 @@ final class DryRunReport implements Importer.Listener {
 
     /** Prints how the file is read. */
     void begin(Layout layout) throws IOException {
-        Map<String, Type> columns = new LinkedHashMap<>();
+        Map<String, ColumnType> columns = new LinkedHashMap<>();
         TableSearch.Table table = layout.table();
         if (table != null) {
-            table.header().names().stream().limit(table.header().named()).forEach(name -> columns.put(name, Type.TEXT));
+            table.header().names().stream()
+                    .limit(table.header().named())
+                    .forEach(name -> columns.put(name, ColumnType.TEXT));
             layout.typed().forEach(column -> columns.put(column.name(), column.type()));
         }
         if (json == null) {
@@ -66,13 +67,13 @@ final class DryRunReport implements Importer.Listener {
         print();
     }
 
-    private void beginText(Layout layout, Map<String, Type> columns) throws IOException {
+    private void beginText(Layout layout, Map<String, ColumnType> columns) throws IOException {
         out.line("Format:     " + layout.format());
         out.line("Encoding:   " + layout.encoding().name());
         TableSearch.Table table = layout.table();
         if (table != null) {
             StringJoiner names = new StringJoiner(", ");
-            columns.forEach((name, type) -> names.add(type == Type.TEXT ? name : name + " (" + type + ")"));
+            columns.forEach((name, type) -> names.add(type == ColumnType.TEXT ? name : name + " (" + type + ")"));
             out.line("Separator:  " + table.dialect().separatorName());
             out.line("Header:     " + (table.line() == 0 ? "none, --columns gives the names" : "line " + table.line()));
             out.line("Columns:    " + Text.printable(names.toString()));
@@ -80,7 +81,8 @@ final class DryRunReport implements Importer.Listener {
         out.line("");
     }
 
-    private static void beginJson(JsonGenerator json, Layout layout, Map<String, Type> columns) throws IOException {
+    private static void beginJson(JsonGenerator json, Layout layout, Map<String, ColumnType> columns)
+            throws IOException {
         json.writeStartObject();
         json.writeBooleanField("dry_run", true);
         json.writeStringField("format", layout.format().toString());
@@ -91,7 +93,7 @@ final class DryRunReport implements Importer.Listener {
                     "separator", Character.toString(table.dialect().separator()));
             json.writeNumberField("header_line", table.line());
             json.writeObjectFieldStart("columns");
-            for (Map.Entry<String, Type> column : columns.entrySet()) {
+            for (Map.Entry<String, ColumnType> column : columns.entrySet()) {
                 json.writeStringField(column.getKey(), column.getValue().toString());
             }
             json.writeEndObject();

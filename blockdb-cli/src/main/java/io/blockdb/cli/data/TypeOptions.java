@@ -1,7 +1,6 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.cli.UsageException;
-import io.blockdb.cli.data.TypedColumn.Type;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,15 +35,15 @@ final class TypeOptions {
      * @throws UsageException if an option is malformed, or would have no effect
      */
     List<String> names() {
-        List<Type> given = types.stream().map(TypeOptions::type).toList();
+        List<ColumnType> given = types.stream().map(TypeOptions::type).toList();
         if (decimalComma && decimalPoint) {
             throw new UsageException("--decimal-comma and --decimal-point are both given; give one of them");
         }
-        if (mark() != null && !given.contains(Type.NUMBER)) {
+        if (mark() != null && !given.contains(ColumnType.NUMBER)) {
             throw new UsageException((decimalComma ? "--decimal-comma" : "--decimal-point")
                     + " needs a column of numbers, such as --type amount=number");
         }
-        if (dateFormat != null && !given.contains(Type.DATE)) {
+        if (dateFormat != null && !given.contains(ColumnType.DATE)) {
             throw new UsageException("--date-format needs a column of dates, such as --type booked=date");
         }
         return types.stream().map(TypeOptions::name).toList();
@@ -56,19 +55,20 @@ final class TypeOptions {
      * @throws UsageException if a column is missing or has two types
      */
     List<TypedColumn> columns(Header header) {
-        Map<Integer, Type> byIndex = new TreeMap<>();
+        Map<Integer, ColumnType> byIndex = new TreeMap<>();
         for (String given : types) {
-            Type type = type(given);
-            Type other = byIndex.put(header.index("--type", name(given)), type);
+            ColumnType type = type(given);
+            ColumnType other = byIndex.put(header.index("--type", name(given)), type);
             if (other != null && other != type) {
                 throw new UsageException("--type: column '" + name(given) + "' is both " + other + " and " + type);
             }
         }
         List<TypedColumn> columns = new ArrayList<>();
         byIndex.forEach((index, type) -> {
-            if (type != Type.TEXT) {
-                UnaryOperator<String> conversion =
-                        type == Type.NUMBER ? new NumberCells(mark())::convert : new DateCells(dateFormat)::convert;
+            if (type != ColumnType.TEXT) {
+                UnaryOperator<String> conversion = type == ColumnType.NUMBER
+                        ? new NumberCells(mark())::convert
+                        : new DateCells(dateFormat)::convert;
                 columns.add(new TypedColumn(index, header.names().get(index), type, conversion));
             }
         });
@@ -90,9 +90,9 @@ final class TypeOptions {
         return given.substring(0, given.lastIndexOf('='));
     }
 
-    private static Type type(String given) {
+    private static ColumnType type(String given) {
         int equals = given.lastIndexOf('=');
-        for (Type type : Type.values()) {
+        for (ColumnType type : ColumnType.values()) {
             if (equals > 0 && given.substring(equals + 1).strip().equalsIgnoreCase(type.toString())) {
                 return type;
             }

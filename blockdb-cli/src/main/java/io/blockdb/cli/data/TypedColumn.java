@@ -1,7 +1,6 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.cli.UsageException;
-import java.util.Locale;
 import java.util.function.UnaryOperator;
 
 /**
@@ -10,19 +9,7 @@ import java.util.function.UnaryOperator;
  * @param index its place in the header, from 0
  * @param conversion converts a cell that is not empty
  */
-record TypedColumn(int index, String name, Type type, UnaryOperator<String> conversion) {
-    /** What {@code --type} accepts. */
-    enum Type {
-        TEXT,
-        NUMBER,
-        DATE;
-
-        @Override
-        public String toString() {
-            return name().toLowerCase(Locale.ROOT);
-        }
-    }
-
+record TypedColumn(int index, String name, ColumnType type, UnaryOperator<String> conversion) {
     /**
      * Converts the cell of this column. A blank cell gives an empty text.
      *
@@ -42,6 +29,6 @@ record TypedColumn(int index, String name, Type type, UnaryOperator<String> conv
 
     /** The JSON for what {@link #convert} returned. */
     String json(String converted) {
-        return converted.isEmpty() ? "null" : type == Type.NUMBER ? converted : '"' + converted + '"';
+        return converted.isEmpty() ? "null" : type == ColumnType.NUMBER ? converted : '"' + converted + '"';
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.cli;
 
+import java.util.Arrays;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -310,6 +311,26 @@ class RemoteParityTest {
                                 """).toString(), "-t", "people");
         same("scan", "-t", "people");
         same("get", "x", "-t", "people", "--output", "json").done();
+    }
+
+    @Test
+    void dryRuns() throws IOException {
+        same("table", "create", "bank").done();
+        same("index", "create", "bank", "by_text", "--field", "text", "--unique");
+        same(
+                        "import",
+                        file("old.csv", "id;text;n\n1;Rent;9\n2;Gas;8\n").toString(),
+                        "--key=id",
+                        "--table=bank",
+                        "--type=n=number")
+                .done();
+        String file = file("new.csv", "id;text;n\n1;Rent;9\n2;Gas;7\n3;Rent;1\n4;Pay;1,5\nTotal;;18,5\n")
+                .toString();
+        String[] dry = {"import", file, "--key=id", "--table=bank", "--type=n=number", "--decimal-comma", "--dry-run"};
+        String counts = ": imported 1, already there 1, failed 3\n";
+        assertTrue(same(dry).out().endsWith(counts));
+        assertTrue(remote.run(Arrays.copyOf(dry, dry.length - 1)).out().endsWith(counts));
+        assertTrue(remote.run(dry).err().startsWith("Note: this file was already imported up to line 5"));
     }
 
     @Test

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param syncedBlocks number of blocks that are known to be on disk
  * @param signedBlocks number of blocks that the newest signed checkpoint covers, as recorded beside the keys; 0 if none
  *     was signed
- * @param signingProblem why the database cannot sign checkpoints by itself at the moment, or null
+ * @param signingProblem why the database cannot sign checkpoints at the moment, or null
  * @param tables number of tables that were created
  * @param ledgerBytes size of the ledger's files
  * @param ledgerSegments number of the ledger's files

@@ -73,10 +73,10 @@ final class HealthResource {
     }
 
     private void health(Context ctx) {
-        NodeStatus status = node.status();
         ShardSurvey survey = survey();
         Stats first = monitoring.metrics().stats();
         Stats stats = first == null || survey == null ? first : survey.total(node.nodeId(), first);
+        NodeStatus status = withSigning(node.status(), stats);
         boolean serving = status.readable() && stats != null;
         ctx.status(serving ? 200 : 503);
         if (!serving) {
@@ -107,6 +107,12 @@ final class HealthResource {
             }
             json.writeEndArray();
         }));
+    }
+
+    /** A server that cannot sign gives no receipts for new entries, so it is not healthy. */
+    private static NodeStatus withSigning(NodeStatus status, @Nullable Stats stats) {
+        String problem = stats == null ? null : stats.signingProblem();
+        return problem != null && status.healthy() ? new NodeStatus(status.state(), problem) : status;
     }
 
     private void integrity(JsonGenerator json, @Nullable Stats stats, @Nullable ShardSurvey survey) throws IOException {

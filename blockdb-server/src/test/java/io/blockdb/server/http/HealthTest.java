@@ -24,6 +24,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -197,6 +198,36 @@ class HealthTest {
         awaitBody("/health", body -> body.contains("\"warnings\":[]"));
         assertEquals("null", server.get("/stats").field("signing_problem"));
         assertTrue(Files.exists(anchor), "remembered");
+    }
+
+    @Test
+    void aSigningKeyThatCannotBeUsedIsReportedBeforeAnybodyAsksForAReceipt() throws IOException {
+        faulty = FaultyServer.open(disk, temp.resolve("db"), Map.of("database.checkpoint_interval", "0"));
+        server = faulty.asked();
+        Path key;
+        try (Stream<Path> files = Files.list(temp.resolve("db/keys"))) {
+            key = files.filter(file -> file.toString().endsWith(".pem"))
+                    .findAny()
+                    .orElseThrow();
+        }
+        byte[] secret = Files.readAllBytes(key);
+        Files.delete(key);
+        assertDegraded(key + " is missing");
+        Files.createDirectory(key); // which not even root can read as a file
+        assertDegraded("the signing key cannot be read: ");
+        Files.delete(key);
+        Files.writeString(key, "no key");
+        assertDegraded(key + " cannot be used");
+        Files.write(key, secret);
+        assertEquals("healthy", server.get("/health").field("status"));
+    }
+
+    private void assertDegraded(String cause) throws IOException {
+        Answer health = server.get("/health");
+        assertEquals("degraded", health.field("status"), health::body);
+        assertTrue(health.field("cause").contains(cause), health::body);
+        assertTrue(health.body().contains("checkpoints cannot be signed"), health::body);
+        assertEquals(200, server.get("/health/ready").status(), "reads and writes go on");
     }
 
     private void awaitBody(String path, Predicate<String> expected) throws IOException {

@@ -6,6 +6,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.SigningKey;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,8 +38,31 @@ final class KeyChoice {
      * @throws CannotSignException if no key can sign
      */
     static Chosen choose(KeyFiles files, LedgerKeys keys, @Nullable Checkpoint newest) throws IOException {
+        return choose(files, keys, size(newest));
+    }
+
+    private static Chosen choose(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
         Chosen given = given(files, keys);
-        return given != null && keys.maySign(given.key(), size(newest)) ? given : fromDirectory(files, keys, newest);
+        return given != null && keys.maySign(given.key(), signedSize) ? given : fromDirectory(files, keys, signedSize);
+    }
+
+    /**
+     * Why the private key of this node cannot be used, or null. A member that waits for its key to be added or to be
+     * covered by a checkpoint has no such problem.
+     */
+    static @Nullable String problem(KeyFiles files, LedgerKeys keys) {
+        try {
+            if (!keys.active().isEmpty()) {
+                Chosen unused = choose(files, keys, Long.MAX_VALUE);
+            }
+            return null;
+        } catch (CannotSignException e) {
+            return e.getMessage();
+        } catch (IOException e) {
+            return "the signing key cannot be read: " + e.getMessage()
+                    + (e instanceof AccessDeniedException ? ": permission denied" : "")
+                    + ". The user who runs BlockDB must be able to read this file";
+        }
     }
 
     private static long size(@Nullable Checkpoint newest) {
@@ -55,16 +79,15 @@ final class KeyChoice {
         SigningKey given = files.readGiven();
         boolean isNew =
                 given != null && keys.find(given.verifierKey(keys.origin()).keyId()) == null;
-        return isNew ? fromDirectory(files, keys, newest) : choose(files, keys, newest);
+        return isNew ? fromDirectory(files, keys, size(newest)) : choose(files, keys, newest);
     }
 
-    private static Chosen fromDirectory(KeyFiles files, LedgerKeys keys, @Nullable Checkpoint newest)
-            throws IOException {
+    private static Chosen fromDirectory(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
         List<String> problems = new ArrayList<>();
         List<LedgerKey> active = keys.active();
         for (LedgerKey key : active) {
             String keyId = key.key().keyId();
-            if (!keys.maySign(key, size(newest))) {
+            if (!keys.maySign(key, signedSize)) {
                 problems.add("key " + keyId + " may sign only after a checkpoint signed by an older key covers block "
                         + key.height() + ", which added it");
             } else if (!files.has(keyId)) {

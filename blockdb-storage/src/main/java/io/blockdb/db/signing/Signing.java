@@ -163,7 +163,18 @@ public final class Signing {
     /** As {@code Stats.signingProblem}. */
     @Nullable
     public String problem() {
-        return interval == null ? null : interval.refusal();
+        String key = replication == null || options.readOnly() ? null : keyProblem();
+        return key != null || interval == null ? key : interval.refusal();
+    }
+
+    /** Reads the private key now, so that nobody has to ask for a receipt to learn that it is unusable. */
+    private @Nullable String keyProblem() {
+        try {
+            open.index().checkReadable(); // without the index, finding the keys reads the whole ledger
+            return KeyChoice.problem(checkpointer.files(), checkpointer.keys());
+        } catch (IOException e) {
+            return null; // a problem of the index or the ledger, which have reports of their own
+        }
     }
 
     /** As {@code BlockDb.keys}. */

@@ -2,6 +2,7 @@ package io.blockdb.client;
 
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SavedText;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
 import java.net.URI;
@@ -122,11 +123,12 @@ public final class BlockDbClientBuilder {
      * keys count as one signer. After a key rotation, give both the old and the new key. With shards, give at least a key
      * of shard 0; for a shard without a key, the client trusts the one that the proved layout names.
      *
+     * @param published keys, or texts with a key in each line
      * @throws IllegalArgumentException if one is not a verifier key
      */
     public BlockDbClientBuilder verifierKeys(String... published) {
         List<VerifierKey> parsed = new ArrayList<>();
-        for (String key : published) {
+        for (String key : SavedText.keys(String.join("\n", published))) {
             try {
                 parsed.add(VerifierKey.parse(key));
             } catch (MalformedException e) {

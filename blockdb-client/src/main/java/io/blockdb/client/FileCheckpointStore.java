@@ -3,6 +3,7 @@ package io.blockdb.client;
 import io.blockdb.base.LedgerId;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SavedText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -46,7 +47,7 @@ final class FileCheckpointStore implements CheckpointStore {
             return null;
         }
         try {
-            return Checkpoint.parse(note);
+            return SavedText.checkpoint(SavedText.decode(note));
         } catch (MalformedException e) {
             throw new IOException(
                     file + " should hold the newest trusted checkpoint, but " + e.getMessage()

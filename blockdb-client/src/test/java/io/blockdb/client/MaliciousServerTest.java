@@ -95,6 +95,17 @@ class MaliciousServerTest {
         server.close();
     }
 
+    @Test
+    void keysAndACheckpointFromAMailAreUsedAsTheyAre() throws Exception {
+        Checkpoint kept = remembered();
+        Files.writeString(store, "\uFEFF" + kept.note().strip().replace("\n", "\r\n"), StandardCharsets.UTF_16LE);
+        assertEquals(kept, remembered());
+        keys = new String[] {"\uFEFF" + keys[0] + "\r\n\r\n"};
+        client.close();
+        client = connect(server.port());
+        assertEquals(5, client.receipt(Key.of("k4")).orElseThrow().entry().height());
+    }
+
     private Checkpoint remembered() throws IOException {
         return CheckpointStore.inFile(store).load();
     }

@@ -86,7 +86,8 @@ public final class ProofExportChecker {
      * Checks the next line.
      *
      * @param json the line, without its line feed
-     * @throws ProofException if the line is not valid; the message begins with the line number
+     * @throws ProofException if the line is not valid; the message begins with the line number. Its cause is a
+     *     {@link MalformedException} if the line cannot be read at all
      */
     public void line(byte[] json) throws ProofException {
         line++;
@@ -100,7 +101,9 @@ public final class ProofExportChecker {
                 case END -> throw refuse(ProofException.Step.FORM, "unexpected line after the checkpoint");
             }
         } catch (MalformedException e) {
-            throw refuse(ProofException.Step.FORM, e.getMessage());
+            ProofException unreadable = refuse(ProofException.Step.FORM, e.getMessage());
+            unreadable.initCause(e);
+            throw unreadable;
         }
     }
 
@@ -131,11 +134,15 @@ public final class ProofExportChecker {
         return new ProofException(step, "line " + line + ": " + reason);
     }
 
-    private static void field(JsonReader in, boolean first, String name) throws MalformedException {
+    private void field(JsonReader in, boolean first, String name) throws MalformedException, ProofException {
         in.expect(first ? '{' : ',');
         String found = in.string();
         if (!found.equals(name)) {
-            throw new MalformedException("expected field '" + name + "', found '" + found + "'");
+            String problem = "expected field '" + name + "', found '" + found + "'";
+            if (first && state != State.BEGIN) {
+                throw refuse(ProofException.Step.FORM, problem); // a line was dropped, added or moved
+            }
+            throw new MalformedException(problem);
         }
         in.expect(':');
     }

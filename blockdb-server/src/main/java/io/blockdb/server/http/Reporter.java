@@ -6,8 +6,8 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyScope;
-import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SavedText;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.server.metrics.ReplicaFigures;
 import java.io.IOException;
@@ -50,7 +50,7 @@ interface Reporter {
                 for (String key : keys) {
                     signers.add(VerifierKey.parse(key));
                 }
-                return new RootClaim(source, Checkpoint.parse(note), signers);
+                return new RootClaim(source, SavedText.checkpoint(note), signers);
             } catch (MalformedException e) {
                 throw Problem.invalid("checkpoint or verifier_keys: " + e.getMessage());
             }

@@ -14,6 +14,7 @@ import io.blockdb.testing.Program;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -21,7 +22,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Both verifiers accept true bundles and refuse forged ones, also where the forger can sign blocks. */
+/** All verifiers accept true bundles and refuse forged ones, also where the forger can sign blocks. */
 class BundleTest {
     private static final byte[] NONE = {};
     private static final byte[] PLAIN = "{\"outcome\":\"committed\"}".getBytes(UTF_8);
@@ -257,6 +258,35 @@ class BundleTest {
         assertEquals(
                 "valid\n".repeat(valid().size()) + "refused\n".repeat(forged.size()),
                 new String(python.getInputStream().readAllBytes(), UTF_8));
+    }
+
+    @Test
+    void thePageAgrees(@TempDir Path temp) throws Exception {
+        Path keyFile = Files.write(
+                temp.resolve("keys"), keys.stream().map(VerifierKey::toString).toList());
+        List<String> command = new ArrayList<>(
+                List.of(Program.NODE.require(), "../blockdb-server/src/test/js/verdicts.mjs", keyFile.toString(), "1"));
+        StringBuilder expected = new StringBuilder();
+        for (String json :
+                concat(valid(), forgeries().stream().map(Forgery::json).toList())) {
+            command.add(Files.writeString(temp.resolve("bundle" + command.size()), json)
+                    .toString());
+            expected.append(verdict(json)).append('\n');
+        }
+        Process node = new ProcessBuilder(command).redirectErrorStream(true).start();
+        assertEquals(expected.toString(), new String(node.getInputStream().readAllBytes(), UTF_8));
+    }
+
+    /** The exit code of the command line. */
+    private int verdict(String json) {
+        try {
+            verify(json);
+            return 0;
+        } catch (ProofException e) {
+            return 1;
+        } catch (MalformedException e) {
+            return 3;
+        }
     }
 
     @Test

@@ -14,8 +14,8 @@ final class CheckPage {
     private static final List<String> STYLES = List.of("docs/base.css", "docs/proof.css", "docs/check.css");
 
     /** In an order in which each script uses only those before it. */
-    private static final List<String> SCRIPTS =
-            List.of("docs/element.js", "docs/receipt.js", "docs/proof.js", "docs/check.js");
+    private static final List<String> SCRIPTS = List.of(
+            "docs/element.js", "docs/receipt.js", "docs/bundle.js", "docs/saved.js", "docs/proof.js", "docs/check.js");
 
     /** What connects modules. The parts of one script need no connection. */
     private static final Pattern CONNECTIONS = Pattern.compile("(?m)^(import .*;\n|export )");

@@ -5,13 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.Grant;
 import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
+import io.blockdb.proof.ShardLayout;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,6 +87,9 @@ class BrowserTest {
             browser.choose("#receipt-file", Files.writeString(temp.resolve("changed"), changed));
             browser.awaitText("Not valid: the value is not the one that was written");
             look(browser, "check-refused");
+            browser.choose("#receipt-file", Files.writeString(temp.resolve("cut"), receipt.substring(0, 200)));
+            browser.awaitText("This could not be checked: ");
+            look(browser, "check-unreadable");
 
             // Dropped together, anywhere on the page, and then with the keyboard only.
             clear(browser);
@@ -146,6 +154,77 @@ class BrowserTest {
             look(browser, "ledger-key");
             browser.evaluate("location.hash = 'table=people&key=nobody'");
             browser.awaitText("Key 'nobody' not found");
+        }
+    }
+
+    /** Lets the page get another answer than it asks for, as from a server that lies. */
+    private static void misanswer(Browser browser, String asked, String answered) throws Exception {
+        browser.evaluate("globalThis.honest ??= fetch; globalThis.fetch = (url, options) => honest(url.includes("
+                + JsonTree.text(asked) + ") ? " + JsonTree.text(answered) + " : url, options); null");
+    }
+
+    @Test
+    @Tag("full")
+    void withShardsThePagesProveWhatWasAsked() throws Exception {
+        try (ShardedServers cluster = new ShardedServers(temp, 2, Map.of());
+                Browser browser = new Browser(temp.resolve("browser"))) {
+            RunningServer server = cluster.member(0);
+            ShardLayout layout = cluster.layout();
+            List<String> keys = IntStream.range(0, 8).mapToObj(i -> "bill-" + i).toList();
+            String transaction = server.post(
+                            "/api/v1/batch",
+                            keys.stream()
+                                    .map(key -> "{\"type\":\"put\",\"key\":\"" + key + "\",\"value\":\"paid\"}")
+                                    .collect(Collectors.joining(",", "{\"operations\":[", "]}")))
+                    .field("tx_id");
+            Map<Integer, List<String>> byShard = keys.stream()
+                    .collect(Collectors.groupingBy(
+                            key -> layout.shardOf(TableName.DEFAULT, key.getBytes(StandardCharsets.UTF_8))));
+            String key = byShard.get(1).get(0);
+            String bundle = server.get("/api/v1/tx/" + transaction + "/receipt").body();
+            String receipt = server.get("/api/v1/receipt/" + key).body();
+
+            browser.open("http://127.0.0.1:" + server.port() + "/ledger");
+            browser.awaitText(layout.ledger(0).toString());
+            click(browser, "1");
+            browser.awaitText(layout.ledger(1).toString());
+            look(browser, "ledger-shards");
+            browser.evaluate("location.hash = 'key=" + key + "'");
+            browser.awaitText("History, oldest first");
+            click(browser, "Show the proof");
+            browser.awaitText("Proved: ");
+            browser.awaitText("blockdb/" + layout.ledger(1));
+            misanswer(browser, "/receipt/", "/api/v1/receipt/" + byShard.get(1).get(1));
+            click(browser, "Show the proof");
+            browser.awaitText("Not valid: the server sent the receipt of another record");
+            browser.evaluate("document.querySelector('.history a').click()");
+            browser.awaitText("The block before");
+            browser.awaitText(key);
+
+            // The server shows another value than it can prove.
+            String forged = server.get("/api/v1/history/" + key).body();
+            browser.evaluate("globalThis.fetch = async (url, options) => url.includes('/history/') ? new Response("
+                    + JsonTree.text(forged.replace("\"paid\"", "\"b3dlZA==\"")) + ") : honest(url, options);"
+                    + "location.hash = 'key=" + key + "'");
+            browser.awaitText("owed");
+            click(browser, "Show the proof");
+            browser.awaitText("Not valid: the receipt does not prove the value");
+
+            browser.open("http://127.0.0.1:" + server.port() + "/check");
+            browser.choose(
+                    "#key-file",
+                    Files.write(
+                            temp.resolve("keys"),
+                            layout.firstKeys().stream().map(Object::toString).toList()));
+            browser.choose("#receipt-file", Files.writeString(temp.resolve("receipt"), receipt));
+            browser.awaitText("Proved: This value");
+            browser.choose("#receipt-file", Files.writeString(temp.resolve("bundle"), bundle));
+            browser.awaitText("Proved: All of this transaction");
+            for (String each : keys) {
+                browser.awaitText(each);
+            }
+            look(browser, "check-bundle");
+            assertEquals(List.of(), browser.complaints());
         }
     }
 

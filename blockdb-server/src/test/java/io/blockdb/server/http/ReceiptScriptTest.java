@@ -18,7 +18,6 @@ class ReceiptScriptTest {
         Process node = new ProcessBuilder(
                         Program.NODE.require(),
                         "src/test/js/check_receipt_test.mjs",
-                        "src/main/resources/io/blockdb/server/http/docs/receipt.js",
                         "../blockdb-storage/src/test/resources/vectors/ledger-v1.json",
                         sample + "receipt.json",
                         sample + "blockdb.vkey")

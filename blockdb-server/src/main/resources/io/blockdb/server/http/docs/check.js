@@ -1,33 +1,23 @@
 // The page that checks a receipt.
 
-import { element } from "./element.js";
-import { Refused, checkReceipt, keysIn, parseSigners } from "./receipt.js";
-import { proofOf, refusalOf } from "./proof.js";
+import { checkBundle, isBundle } from "./bundle.js";
+import { proofOf, refusalOf, transactionOf } from "./proof.js";
+import { Unreadable, checkReceipt, parseSigners } from "./receipt.js";
+import { keysIn, savedJson, savedText } from "./saved.js";
 
 const part = (id) => document.getElementById(id);
 const result = part("result");
 const threshold = part("threshold");
 
-/** Files as people save them: UTF-8, or the UTF-16 of some editors and shells, with a byte-order mark or without. */
-async function fileText(file) {
-  const bytes = new Uint8Array(await file.arrayBuffer());
-  const coding = bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : bytes[0] === 0xfe && bytes[1] === 0xff ? "utf-16be" : "utf-8";
-  try {
-    return new TextDecoder(coding, { fatal: true }).decode(bytes);
-  } catch {
-    throw new Refused(`the file ${file.name} is not text`);
-  }
-}
-
 /** Puts a text where it belongs: a receipt begins with a brace, and a key does not. */
 function place(text) {
-  part(text.trimStart().startsWith("{") ? "receipt" : "key").value = text.trim();
+  part(/^[>\s]*\{/.test(text) ? "receipt" : "key").value = text.trim();
 }
 
 async function take(files, put) {
   try {
     for (const file of files) {
-      put(await fileText(file));
+      put(savedText(new Uint8Array(await file.arrayBuffer())));
     }
     keysChanged();
     if (part("receipt").value && part("key").value) {
@@ -40,28 +30,42 @@ async function take(files, put) {
   }
 }
 
-/** Asks how many signers are needed if there are several; a majority is suggested. */
+/** Asks how many signers are needed if each ledger has several. */
 function keysChanged() {
-  const signers = keysIn(part("key").value).length;
-  if (part("threshold-field").hidden !== signers < 2 || Number(threshold.max) !== signers) {
-    part("threshold-field").hidden = signers < 2;
-    threshold.max = String(signers);
-    threshold.value = String(Math.max(1, Math.floor(signers / 2) + (signers > 1 ? 1 : 0)));
+  const counts = new Map();
+  for (const keys of keysIn(part("key").value)) {
+    for (const ledger of new Set(keys.map((key) => key.split("+")[0]))) {
+      counts.set(ledger, (counts.get(ledger) ?? 0) + 1);
+    }
+  }
+  const signers = counts.size === 0 ? 1 : Math.min(...counts.values());
+  part("threshold-field").hidden = signers < 2;
+  threshold.max = String(signers);
+  if (signers < 2) {
+    threshold.value = "1";
   }
 }
 
 async function check() {
   result.setAttribute("aria-busy", "true");
   try {
-    const receipt = part("receipt").value.trim();
+    const receipt = savedJson(part("receipt").value);
     if (!receipt) {
-      throw new Refused("there is no receipt yet. Paste it, or choose its file");
+      throw new Unreadable("there is no receipt yet. Paste it, or choose its file");
     }
     const keys = keysIn(part("key").value);
     if (keys.length === 0) {
-      throw new Refused("there is no public key yet. Nothing can be proved without it");
+      throw new Unreadable("there is no public key yet. Nothing can be proved without it");
     }
-    result.replaceChildren(proofOf(await checkReceipt(receipt, await parseSigners(keys), Number(threshold.value))));
+    const signers = await parseSigners(keys).catch((problem) => {
+      throw new Unreadable(problem.message);
+    });
+    const needed = Number(threshold.value);
+    result.replaceChildren(
+      isBundle(receipt)
+        ? transactionOf(await checkBundle(receipt, signers, needed))
+        : proofOf(await checkReceipt(receipt, signers, needed)),
+    );
   } catch (problem) {
     if (problem.name === "NotSupportedError") {
       unable("This browser is too old: it does not know Ed25519 signatures. Use a current one.");
@@ -87,6 +91,7 @@ function begin() {
     check();
   });
   part("key").addEventListener("input", keysChanged);
+  threshold.addEventListener("input", () => result.replaceChildren());
   for (const id of ["receipt", "key"]) {
     part(id).addEventListener("input", () => result.replaceChildren());
     part(id + "-file").addEventListener("change", (event) => {

@@ -1,8 +1,9 @@
 // The page that shows the ledger. The part of the address after # says what: nothing for the newest blocks, a block, or a key.
+// With shards it also names the ledger, because heights and sequences belong to one ledger.
 
 import { element } from "./element.js";
 import { contents, facts, moment, proofOf, refusalOf, save, textOf } from "./proof.js";
-import { checkReceipt, keysIn, parseSigners } from "./receipt.js";
+import { checkReceipt, equal, must, parseSigners } from "./receipt.js";
 import { segment } from "./request.js";
 import { Session } from "./session.js";
 
@@ -17,17 +18,25 @@ const session = new Session();
 const bytesOf = (base64) => Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
 const base64Of = (bytes) => btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 
+/**
+ * Parameters for an address, without those that are null.
+ *
+ * @param {Record<string, string | number | null>} parameters
+ */
+const queryOf = (parameters) => new URLSearchParams(Object.entries(parameters).filter(([, value]) => value !== null));
+
 function link(text, parameters) {
-  return element("a", { href: "#" + new URLSearchParams(parameters), textContent: text });
+  return element("a", { href: "#" + queryOf(parameters), textContent: text });
 }
 
-/** A link to a key, which is in base64 in the address if it is not text. */
-function keyLink(table, base64) {
+/** A link to a key, which is in base64 in the address if it is not text. Each ledger has system tables of its own. */
+function keyLink(table, base64, ledger) {
   const key = bytesOf(base64);
   const text = textOf(key);
   return link(text ?? "0x" + Array.from(key, (byte) => byte.toString(16).padStart(2, "0")).join(""), {
     table,
     ...(text === null ? { key64: base64 } : { key: text }),
+    ledger: table.startsWith("_") ? ledger : null,
   });
 }
 
@@ -46,26 +55,44 @@ function table(caption, columns, rows) {
 
 const hash = (text) => element("code", { title: text, textContent: text.slice(0, 16) + "\u2026" });
 
-/** The newest blocks, or those up to a height. */
-async function showBlocks(upTo) {
-  const ledger = await session.json("api/v1/tables");
-  part("tables").replaceChildren(...ledger.tables.map(({ name }) => element("option", { value: name })));
-  const last = Math.min(upTo ?? ledger.height, ledger.height);
+/**
+ * Links to the ledgers of all shards.
+ *
+ * @param {string} shown the id of the ledger that is shown
+ */
+async function shardLinks(shown) {
+  const { value } = await session.json("api/v1/receipt/layout?table=_shards");
+  const ledgers = atob(value).match(/[0-9a-f]{32}(?=\+[0-9a-f]{8}\+)/g);
+  const links = ledgers.map((ledger, shard) =>
+    ledger === shown ? element("strong", { "aria-current": "page", textContent: String(shard) }) : link(String(shard), { ledger }),
+  );
+  return element("span", { className: "shards" }, ...links);
+}
+
+/** The newest blocks of a ledger, or those up to a height. Null is the only ledger, or that of shard 0. */
+async function showBlocks(asked, upTo) {
+  const all = await session.json("api/v1/tables");
+  part("tables").replaceChildren(...all.tables.map(({ name }) => element("option", { value: name })));
+  const sharded = "cut" in all;
+  const ledger = asked ?? (sharded ? all.ledger_id : null);
+  const { height, entries, ledger_id: id } = ledger === null ? all : await session.json("api/v1/tables?" + queryOf({ ledger }));
+  const last = Math.min(upTo ?? height, height);
   const from = Math.max(0, last - BLOCKS_SHOWN + 1);
   const shown = [
     element("h1", { textContent: "The ledger" }),
     facts([
-      ["Blocks", (ledger.height + 1).toLocaleString("en")],
-      ["Entries", ledger.entries.toLocaleString("en")],
-      ["Id", ledger.ledger_id],
+      ["Shard", sharded ? await shardLinks(id) : null],
+      ["Blocks", (height + 1).toLocaleString("en")],
+      ["Entries", entries.toLocaleString("en")],
+      ["Id", id],
     ]),
   ];
   try {
-    const { blocks } = await session.json(`api/v1/ledger/blocks?from=${from}&limit=${last - from + 1}`);
+    const { blocks } = await session.json("api/v1/ledger/blocks?" + queryOf({ from, limit: last - from + 1, ledger }));
     const rows = blocks
       .reverse()
       .map((block) => [
-        link(String(block.height), { block: block.height }),
+        link(String(block.height), { block: block.height, ledger }),
         moment(block.timestamp).slice(0, SECONDS),
         String(block.entry_count),
         hash(block.block_hash),
@@ -75,8 +102,8 @@ async function showBlocks(upTo) {
       element(
         "p",
         { className: "links" },
-        last < ledger.height ? link("Newest blocks", {}) : null,
-        from > 0 ? link("Older blocks", { to: from - 1 }) : null,
+        last < height ? link("Newest blocks", { ledger }) : null,
+        from > 0 ? link("Older blocks", { to: from - 1, ledger }) : null,
       ),
     );
   } catch (problem) {
@@ -88,18 +115,19 @@ async function showBlocks(upTo) {
   return shown;
 }
 
-async function showBlock(height) {
-  const block = await session.json(`api/v1/ledger/blocks/${encodeURIComponent(height)}?encoding=base64`);
+async function showBlock(ledger, height) {
+  const block = await session.json(`api/v1/ledger/blocks/${encodeURIComponent(height)}?${queryOf({ encoding: "base64", ledger })}`);
   const rows = block.entries.map((entry) => [
     String(entry.sequence_number),
     entry.table,
-    keyLink(entry.table, entry.key),
+    keyLink(entry.table, entry.key, ledger),
     entry.kind,
     entry.author || "not recorded",
   ]);
   return [
     element("h1", { textContent: `Block ${block.height}` }),
     facts([
+      ["Ledger", block.ledger_id],
       ["Written", moment(block.timestamp)],
       ["Hash", element("code", { textContent: block.block_hash })],
       ["Before it", block.height === 0 ? null : element("code", { textContent: block.previous_hash })],
@@ -108,24 +136,59 @@ async function showBlock(height) {
     element(
       "p",
       { className: "links" },
-      block.height === 0 ? null : link("The block before", { block: block.height - 1 }),
-      link("All blocks", {}),
+      block.height === 0 ? null : link("The block before", { block: block.height - 1, ledger }),
+      link("All blocks", { ledger }),
     ),
   ];
 }
 
-/** Checks the receipt of an entry in this browser. */
-async function prove(sequence, place) {
-  const receipt = await session.text(`api/v1/ledger/receipt?sequence=${sequence}`);
-  const keys = await session.text("api/v1/ledger/keys");
+/**
+ * A key, and the ledger that has it.
+ *
+ * @typedef {{ledger: string, table: string, key: Uint8Array}} Subject
+ */
+
+/**
+ * A valid receipt may be that of another entry. It must prove what the page shows.
+ *
+ * @param {import("./receipt.js").Proved} proved
+ * @param {Subject} subject
+ * @param {any} one the revision, as the history has it
+ */
+function mustProve(proved, { ledger, table, key }, one) {
+  const { header } = proved;
+  must(
+    header.ledgerId === ledger && proved.sequence === one.sequence_number && proved.table === table && equal(proved.key, key),
+    `the server sent the receipt of another record: entry ${proved.sequence} of ledger ${header.ledgerId}`,
+  );
+  if (one.value !== null && proved.value === null && !proved.deleted) {
+    throw new Error("the receipt lacks the value, which may have been erased meanwhile. Load the page again");
+  }
+  must(
+    proved.deleted === (one.kind === "delete") && (one.value === null || equal(proved.value ?? [], bytesOf(one.value))),
+    "the receipt does not prove the value that the server shows",
+  );
+  must(
+    header.height === one.height && header.timestamp === one.timestamp && proved.expiresAt === (one.expires_at ?? 0),
+    "the receipt does not prove the block, the time or the expiry that the server shows",
+  );
+}
+
+/** Checks the receipt of a revision in this browser. */
+async function prove(subject, one, place) {
+  const { ledger, table, key } = subject;
+  const sequence = one.sequence_number;
+  const receipt = await session.text(`api/v1/receipt/${segment(base64Of(key))}?${queryOf({ encoding: "base64", table, sequence, ledger })}`);
+  const keys = await session.text("api/v1/ledger/keys?" + queryOf({ ledger }));
   const saving = (text, name, label) => {
     const button = element("button", { type: "button", textContent: label });
     button.addEventListener("click", () => save(text, name));
     return button;
   };
-  const signers = await parseSigners([keysIn(keys).flat()]);
+  const proved = await checkReceipt(receipt, await parseSigners([keys.trim().split("\n")]), 1);
+  mustProve(proved, subject, one);
   place.replaceChildren(
-    proofOf(await checkReceipt(receipt, signers, 1)),
+    proofOf(proved),
     element("p", {
       className: "quiet",
       textContent:
@@ -136,13 +199,13 @@ async function prove(sequence, place) {
   );
 }
 
-function revision(one) {
+function revision(subject, one) {
   const place = element("div", { role: "status" });
   const proving = element("button", { type: "button", textContent: "Show the proof" });
   proving.addEventListener("click", async () => {
     proving.disabled = true;
     place.textContent = "Checking\u2026";
-    await prove(one.sequence_number, place).catch((problem) => place.replaceChildren(refusalOf(problem)));
+    await prove(subject, one, place).catch((problem) => place.replaceChildren(refusalOf(problem)));
     proving.disabled = false;
   });
   const value =
@@ -157,7 +220,7 @@ function revision(one) {
     facts([
       ["Value", value],
       ["Written", moment(one.timestamp)],
-      ["Place", element("span", {}, `entry ${one.sequence_number}, in block `, link(String(one.height), { block: one.height }))],
+      ["Place", element("span", {}, `entry ${one.sequence_number}, in block `, link(String(one.height), { block: one.height, ledger: subject.ledger }))],
       ["Expires", one.expires_at ? moment(one.expires_at) : null],
     ]),
     element("p", { className: "actions" }, proving),
@@ -179,21 +242,21 @@ async function current(query) {
 }
 
 /** A key with its history. */
-async function showKey(name, base64) {
-  const query = `${segment(base64)}?encoding=base64&table=${encodeURIComponent(name)}`;
+async function showKey(ledger, name, base64) {
+  const key = bytesOf(base64);
+  const query = `${segment(base64)}?${queryOf({ encoding: "base64", table: name, ledger })}`;
   const path = `api/v1/history/${query}&limit=${REVISIONS_SHOWN}`;
   const list = element("ol", { className: "history" });
   const more = element("button", { type: "button", textContent: "Show later values", hidden: true });
   let cursor = null;
   const load = async () => {
     const page = await session.json(path + (cursor === null ? "" : "&cursor=" + encodeURIComponent(cursor)));
-    list.append(...page.revisions.map(revision));
+    list.append(...page.revisions.map((one) => revision({ ledger: page.ledger_id, table: name, key }, one)));
     cursor = page.cursor;
     more.hidden = cursor === null;
   };
   more.addEventListener("click", () => load().catch(fail));
   await load();
-  const key = bytesOf(base64);
   return [
     element("h1", {}, textOf(key) ?? "A key that is not text"),
     facts([
@@ -218,14 +281,15 @@ async function show(moved) {
   part("state").textContent = "Loading\u2026";
   try {
     const name = parameters.get("table") ?? "default";
+    const ledger = parameters.get("ledger");
     const text = parameters.get("key");
     const key = text === null ? parameters.get("key64") : base64Of(new TextEncoder().encode(text));
     const shown =
       key !== null
-        ? await showKey(name, key)
+        ? await showKey(ledger, name, key)
         : parameters.has("block")
-          ? await showBlock(parameters.get("block"))
-          : await showBlocks(parameters.has("to") ? Number(parameters.get("to")) : null);
+          ? await showBlock(ledger, parameters.get("block"))
+          : await showBlocks(ledger, parameters.has("to") ? Number(parameters.get("to")) : null);
     if (location.hash !== asked) {
       return;
     }

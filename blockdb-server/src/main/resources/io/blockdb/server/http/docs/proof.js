@@ -1,10 +1,12 @@
 // Shows what a receipt proves.
 
 import { element } from "./element.js";
-import { Refused, hex } from "./receipt.js";
+import { Refused, Unreadable, hex } from "./receipt.js";
 
 /** A longer value is shown in part. It can be saved as a whole. */
 const SHOWN_BYTES_MAX = 10_000;
+/** Of a larger transaction, only the first entries in each ledger are listed. */
+const SHOWN_ENTRIES_MAX = 1000;
 
 /** A time in microseconds since the Unix epoch, in UTC. */
 export function moment(micros) {
@@ -65,6 +67,17 @@ export function facts(rows) {
   return list;
 }
 
+/**
+ * @param {"good" | "bad" | "unknown"} kind
+ * @param {string} text
+ */
+function verdict(kind, text) {
+  const sign = { good: "\u2713 ", bad: "\u2717 ", unknown: "? " }[kind];
+  return element("p", { className: "verdict " + kind }, element("span", { "aria-hidden": "true", textContent: sign }), text);
+}
+
+const signedBy = (/** @type {number} */ count) => `by ${count} ${count === 1 ? "signer" : "signers"}`;
+
 /** Shows the result of checkReceipt. */
 export function proofOf(proved) {
   const { header, checkpoint } = proved;
@@ -76,7 +89,7 @@ export function proofOf(proved) {
   return element(
     "div",
     {},
-    element("p", { className: "verdict good" }, element("span", { "aria-hidden": "true", textContent: "\u2713 " }), "Proved: " + what),
+    verdict("good", "Proved: " + what),
     facts([
       ["Table", proved.table],
       ["Key", textOf(proved.key) ?? spaced(proved.key)],
@@ -87,6 +100,7 @@ export function proofOf(proved) {
       ["Place", `entry ${proved.sequence}, in block ${header.height} of ${checkpoint.size}`],
       ["Batch", proved.joined ? "the next entry of the block was written together with this one" : null],
       ["Ledger", checkpoint.origin],
+      ["Signed", signedBy(proved.signed)],
     ]),
     element("p", {
       className: "quiet",
@@ -96,11 +110,50 @@ export function proofOf(proved) {
   );
 }
 
-/** Shows that something is not proved, and why. */
-export function refusalOf(problem) {
+/** @param {import("./bundle.js").Part} part */
+function writesOf({ outcome, entries, first }) {
+  const listed = entries.slice(0, SHOWN_ENTRIES_MAX).map((entry, i) =>
+    element(
+      "li",
+      { value: first + i },
+      `${entry.deleted ? "delete" : "put"} in table \u2018${entry.table}\u2019: `,
+      element("bdi", { textContent: textOf(entry.key) ?? spaced(entry.key) }),
+    ),
+  );
+  const more = entries.length - listed.length;
   return element(
     "div",
     {},
-    element("p", { className: "verdict bad" }, element("span", { "aria-hidden": "true", textContent: "\u2717 " }), (problem instanceof Refused ? "Not valid: " : "This could not be checked: ") + problem.message),
+    `${outcome.checkpoint.origin}, block ${outcome.header.height}, signed ${signedBy(outcome.signed)}`,
+    entries.length === 0 ? element("p", { textContent: "It has only read here." }) : element("ol", {}, ...listed),
+    more === 0 ? null : `and ${more.toLocaleString("en")} more, which blockdb-cli check-receipt lists`,
   );
+}
+
+/**
+ * Shows the result of checkBundle.
+ *
+ * @param {import("./bundle.js").Part[]} parts
+ */
+export function transactionOf(parts) {
+  const commit = parts[0].outcome;
+  return element(
+    "div",
+    {},
+    verdict("good", "Proved: All of this transaction has happened."),
+    facts([
+      ["Transaction", textOf(commit.key) ?? spaced(commit.key)],
+      ["Written", moment(commit.header.timestamp) + ", by the writer\u2019s clock"],
+      ["Author", commit.author || "not recorded"],
+      ...parts.map((part) => ["Ledger", writesOf(part)]),
+    ]),
+    element("p", { className: "quiet", textContent: "Of the values, only the digests are proved. The receipt of an entry proves its value." }),
+  );
+}
+
+/** Shows that something is not proved, and why. Only a check that has failed makes it "not valid". */
+export function refusalOf(problem) {
+  return problem instanceof Refused && !(problem instanceof Unreadable)
+    ? verdict("bad", "Not valid: " + problem.message)
+    : verdict("unknown", "This could not be checked: " + problem.message);
 }

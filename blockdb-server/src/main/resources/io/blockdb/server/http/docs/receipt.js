@@ -3,6 +3,8 @@
 
 const NUMBER_MAX = Number.MAX_SAFE_INTEGER;
 const SIGNATURES_MAX = 64;
+/** The deepest lists of a proof are the paths of a receipt in a part of a bundle. */
+const DEPTH_MAX = 5;
 const EMPTY_ROOT = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 const FIELDS = [
   "version", "table", "key", "value", "salt", "sequence", "height", "entry", "entry_index", "entry_path", "header",
@@ -12,16 +14,40 @@ const FIELDS = [
 /** A check failed. The message says which. */
 export class Refused extends Error {}
 
-function must(condition, why) {
+/** The input cannot be read, so nothing was checked. It is neither proved nor disproved. */
+export class Unreadable extends Refused {}
+
+/**
+ * @typedef {{name: string, id: string, bytes: Uint8Array}} Key
+ * @typedef {ReturnType<typeof parseEntry>} Entry
+ * @typedef {Awaited<ReturnType<typeof checkParsed>>} Proved
+ */
+
+export function must(condition, why) {
   if (!condition) {
     throw new Refused(why);
   }
 }
 
+/**
+ * Runs a parser. What it refuses is unreadable.
+ *
+ * @template T
+ * @param {() => T} parse
+ * @returns {T}
+ */
+export function reading(parse) {
+  try {
+    return parse();
+  } catch (problem) {
+    throw problem instanceof Refused ? new Unreadable(problem.message) : problem;
+  }
+}
+
 // ---- Text
 
-/** Parses a flat JSON object strictly: JSON.parse accepts doubled fields, other forms of numbers, and lone surrogates. */
-class StrictJson {
+/** Parses a JSON object strictly: JSON.parse accepts doubled fields, other forms of numbers, and lone surrogates. */
+export class StrictJson {
   constructor(text) {
     this.text = text;
     this.at = 0;
@@ -69,18 +95,19 @@ class StrictJson {
     return string;
   }
 
-  list() {
+  list(depth) {
     this.need(/\[/y, "a list");
     const items = [];
     if (this.take(/\]/y) === null) {
       do {
-        items.push(this.string());
+        items.push(this.value(depth));
       } while (this.need(/[,\]]/y, "a comma or ]") === ",");
     }
     return items;
   }
 
-  value() {
+  value(depth) {
+    must(depth <= DEPTH_MAX, "it is not the JSON of a receipt: it is nested too deeply");
     if (this.take(/null(?![a-z])/y) !== null) {
       return null;
     }
@@ -88,25 +115,34 @@ class StrictJson {
     if (number !== null) {
       return Number(number);
     }
-    return this.take(/(?=\[)/y) === null ? this.string() : this.list();
+    if (this.take(/(?=\{)/y) !== null) {
+      return this.object(depth + 1);
+    }
+    return this.take(/(?=\[)/y) === null ? this.string() : this.list(depth + 1);
   }
 
-  object() {
+  object(depth) {
     const fields = new Map();
     this.need(/\{/y, "{");
     do {
       const name = this.string();
       must(!fields.has(name), `the field ${name} occurs twice`);
       this.need(/:/y, "a colon");
-      fields.set(name, this.value());
+      fields.set(name, this.value(depth));
     } while (this.need(/[,}]/y, "a comma or }") === ",");
+    return fields;
+  }
+
+  /** @returns {Map<string, any>} the object that is the whole text */
+  whole() {
+    const fields = this.object(1);
     this.need(/$/y, "the end");
     return fields;
   }
 }
 
 /** Decodes standard base64, of which each byte string has exactly one form. */
-function base64(text, what) {
+export function base64(text, what) {
   must(typeof text === "string", `${what} is not a string`);
   let binary;
   try {
@@ -136,11 +172,11 @@ export function hex(bytes) {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-function equal(one, other) {
+export function equal(one, other) {
   return one.length === other.length && one.every((byte, i) => byte === other[i]);
 }
 
-async function sha256(...parts) {
+export async function sha256(...parts) {
   const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;
   for (const part of parts) {
@@ -157,7 +193,7 @@ function numberAt(bytes, at, length) {
   return Number(number);
 }
 
-const leafHash = (data) => sha256([0], data);
+export const leafHash = (data) => sha256([0], data);
 
 /** Whether a path leads from a leaf to the root of a tree (RFC 9162, 2.1.3.2). */
 async function leadsTo(root, leaf, index, size, path) {
@@ -210,26 +246,13 @@ function mustBeOrigin(text, what) {
   must(/^[!-*,-~]+\/[0-9a-f]{32}$/.test(text), `${what} does not have the form name/ledger id`);
 }
 
-/** Parses the verifier keys of some signers: a list of texts for each. */
+/** Parses the verifier keys of some signers: a list of texts for each. A signer may have keys of several ledgers. */
 export async function parseSigners(lists) {
   const signers = await Promise.all(lists.map((keys) => Promise.all(keys.map(parseKey))));
   const all = signers.flat();
   must(signers.length > 0 && signers.every((keys) => keys.length > 0), "there is no verifier key");
-  must(new Set(all.map((key) => key.id)).size === all.length, "a verifier key occurs twice");
-  must(new Set(all.map((key) => key.name)).size === 1, "the verifier keys belong to different ledgers");
+  must(new Set(all.map((key) => key.name + key.id)).size === all.length, "a verifier key occurs twice");
   return signers;
-}
-
-/**
- * Finds the verifier keys in a text. An empty line separates signers. The keys of one signer, including its retired ones, are
- * on lines of their own or separated by commas.
- */
-export function keysIn(text) {
-  return text
-    .trim()
-    .split(/\r?\n[ \t]*\r?\n/)
-    .map((part) => part.split(/[\s,]+/).filter(Boolean))
-    .filter((keys) => keys.length > 0);
 }
 
 async function isSigned(key, text, signature) {
@@ -272,16 +295,13 @@ export function parseCheckpoint(note) {
   return { text, origin, size: Number(size), root: rootBytes, signatures: lines.map(parseSignature) };
 }
 
-/** Checks every signature of a known key, and that enough signers have signed. Returns how many. */
-export async function checkSignatures(checkpoint, signers, threshold) {
-  must(
-    Number.isInteger(threshold) && threshold >= 1 && threshold <= signers.length,
-    `the number of signers who must have signed has to be 1 to ${signers.length}`,
-  );
-  must(
-    checkpoint.origin === signers[0][0].name,
-    `the receipt belongs to ledger ${checkpoint.origin}, the keys to ${signers[0][0].name}`,
-  );
+/** Checks every signature of a known key, and that enough signers of the ledger have signed. Returns how many. */
+export async function checkSignatures(checkpoint, everyone, threshold) {
+  const signers = everyone.map((keys) => keys.filter((key) => key.name === checkpoint.origin)).filter((keys) => keys.length > 0);
+  must(signers.length > 0, `the receipt belongs to ledger ${checkpoint.origin}, and none of the keys does`);
+  if (!Number.isInteger(threshold) || threshold < 1 || threshold > signers.length) {
+    throw new Unreadable(`the number of signers who must have signed has to be 1 to ${signers.length}`);
+  }
   let signed = 0;
   for (const keys of signers) {
     let counts = 0;
@@ -318,7 +338,7 @@ function parseHeader(bytes) {
   return header;
 }
 
-function parseEntry(bytes) {
+export function parseEntry(bytes) {
   must(bytes.length >= 56 && bytes[0] === 1, "the entry has a version that this page does not know");
   const [, kind, saltLength, flags] = bytes;
   must([1, 2].includes(kind) && [0, 16].includes(saltLength) && flags <= 1, "the entry has an unknown kind or flag");
@@ -350,8 +370,20 @@ function parseEntry(bytes) {
   return entry;
 }
 
-function parseReceipt(text) {
-  const fields = new StrictJson(text).object();
+/**
+ * @param {Map<string, any>} fields
+ * @param {string} name a field with a list of hashes
+ * @returns {Uint8Array[]}
+ */
+export function hashesOf(fields, name) {
+  must(Array.isArray(fields.get(name)), `${name} is not a list`);
+  const hashes = fields.get(name).map((hash) => base64(hash, name));
+  must(hashes.every((hash) => hash.length === 32), `${name} has a hash that does not have 32 bytes`);
+  return hashes;
+}
+
+/** @param {Map<string, any>} fields the JSON object of a receipt */
+export function receiptOf(fields) {
   const missing = FIELDS.filter((name) => !fields.has(name));
   must(missing.length === 0, `it is not a whole receipt: it lacks ${missing.join(", ")}`);
   must(fields.size === FIELDS.length, "it has a field that no receipt has");
@@ -360,12 +392,6 @@ function parseReceipt(text) {
     const value = fields.get(name);
     must(typeof value === "number" && value <= NUMBER_MAX, `${name} is not a number`);
     return value;
-  };
-  const path = (name) => {
-    must(Array.isArray(fields.get(name)), `${name} is not a list`);
-    const hashes = fields.get(name).map((hash) => base64(hash, name));
-    must(hashes.every((hash) => hash.length === 32), `${name} has a hash that does not have 32 bytes`);
-    return hashes;
   };
   const orNull = (name) => (fields.get(name) === null ? null : base64(fields.get(name), name));
   must(typeof fields.get("table") === "string", "table is not a string");
@@ -379,10 +405,10 @@ function parseReceipt(text) {
     height: number("height"),
     entry: base64(fields.get("entry"), "entry"),
     index: number("entry_index"),
-    entryPath: path("entry_path"),
+    entryPath: hashesOf(fields, "entry_path"),
     header: base64(fields.get("header"), "header"),
-    blockPath: path("block_path"),
-    checkpoint: fields.get("checkpoint"),
+    blockPath: hashesOf(fields, "block_path"),
+    checkpoint: parseCheckpoint(fields.get("checkpoint")),
   };
 }
 
@@ -394,8 +420,18 @@ function parseReceipt(text) {
  * @param threshold how many of the signers must have signed
  */
 export async function checkReceipt(text, signers, threshold) {
-  const receipt = parseReceipt(text);
-  const checkpoint = parseCheckpoint(receipt.checkpoint);
+  return checkParsed(reading(() => receiptOf(new StrictJson(text).whole())), signers, threshold);
+}
+
+/**
+ * Like checkReceipt, for a receipt that is parsed.
+ *
+ * @param {ReturnType<typeof receiptOf>} receipt
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ */
+export async function checkParsed(receipt, signers, threshold) {
+  const { checkpoint } = receipt;
   const signed = await checkSignatures(checkpoint, signers, threshold);
 
   const header = parseHeader(receipt.header);

@@ -1,0 +1,149 @@
+// Checks the bundle of a transaction with only the public keys, as docs/LEDGER.md specifies. The entry point is checkBundle.
+
+import { StrictJson, base64, checkParsed, equal, hashesOf, hex, leafHash, must, parseEntry, reading, receiptOf, sha256 } from "./receipt.js";
+
+const PARTS_MAX = 64;
+const PLAIN_COMMIT = '{"outcome":"committed"}';
+
+/**
+ * What a transaction has written in one ledger.
+ *
+ * @typedef {object} Part
+ * @property {import("./receipt.js").Proved} outcome its entry in _tx
+ * @property {string} value the value of the outcome
+ * @property {import("./receipt.js").Entry[]} entries its writes
+ * @property {number} first the sequence of the first write
+ * @property {string} written the number and the digest of the writes, as a commit names them
+ */
+
+/**
+ * Whether JSON begins as a bundle does. No receipt begins so.
+ *
+ * @param {string} text
+ * @returns {boolean}
+ */
+export function isBundle(text) {
+  return /^\s*\{\s*"bundle"/.test(text);
+}
+
+/**
+ * @param {unknown} fields
+ * @param {string[]} names
+ */
+function mustHave(fields, names) {
+  must(
+    fields instanceof Map && fields.size === names.length && [...fields.keys()].every((name, i) => name === names[i]),
+    `expected the fields ${names.join(", ")} in this order`,
+  );
+}
+
+/** @param {string} text */
+function parseBundle(text) {
+  const fields = new StrictJson(text).whole();
+  must(fields.get("bundle") === 1, "the bundle has a version that this page does not know");
+  mustHave(fields, ["bundle", "parts"]);
+  const parts = fields.get("parts");
+  must(Array.isArray(parts) && parts.length >= 1 && parts.length <= PARTS_MAX, `a bundle has 1 to ${PARTS_MAX} parts`);
+  return parts.map((part) => {
+    mustHave(part, ["outcome", "previous", "entries", "path"]);
+    must(part.get("outcome") instanceof Map && Array.isArray(part.get("entries")), "a part lacks its outcome or its entries");
+    return {
+      receipt: receiptOf(part.get("outcome")),
+      previous: part.get("previous") === null ? null : base64(part.get("previous"), "previous"),
+      entries: part.get("entries").map((entry) => base64(entry, "an entry")),
+      path: hashesOf(part, "path"),
+    };
+  });
+}
+
+/**
+ * The root of a tree that has these leaves from an index on.
+ *
+ * @param {Uint8Array[]} leaves
+ * @param {number} first the index of the first leaf
+ * @param {number} size the number of all leaves
+ * @param {Uint8Array[]} path the subtrees without any of these leaves, from left to right
+ * @returns {Promise<Uint8Array>}
+ */
+async function rangeRoot(leaves, first, size, path) {
+  let used = 0;
+  const root = async (/** @type {number} */ begin, /** @type {number} */ end) => {
+    if (end <= first || begin >= first + leaves.length) {
+      must(used < path.length, "a path is too short");
+      return path[used++];
+    }
+    if (end - begin === 1) {
+      return leaves[begin - first];
+    }
+    const middle = begin + 2 ** (31 - Math.clz32(end - begin - 1));
+    return sha256([1], await root(begin, middle), await root(middle, end));
+  };
+  must(first >= 0, "the entries do not fit into their block");
+  const found = size === 0 ? await sha256() : await root(0, size);
+  must(used === path.length, "a path is too long");
+  return found;
+}
+
+/**
+ * Steps 1 to 3 for one part.
+ *
+ * @param {ReturnType<typeof parseBundle>[number]} part
+ * @param {import("./receipt.js").Key[][]} signers
+ * @param {number} threshold
+ * @returns {Promise<Part>}
+ */
+async function checkPart({ receipt, previous, entries: data, path }, signers, threshold) {
+  const outcome = await checkParsed(receipt, signers, threshold);
+  must(outcome.table === "_tx" && outcome.value !== null, "an outcome is not an entry of _tx with its value");
+  const value = new TextDecoder("utf-8", { ignoreBOM: true }).decode(outcome.value);
+  const entries = data.map(parseEntry);
+  must(entries.every((entry) => entry.joined), "an entry belongs to another batch than the outcome");
+  if (value === PLAIN_COMMIT && receipt.index > entries.length) {
+    must(previous !== null && !parseEntry(previous).joined, "previous is not the end of another batch, so entries may be missing");
+  } else {
+    must(previous === null, "previous must be null");
+  }
+  const leaves = await Promise.all(data.map(leafHash));
+  const range = [...(previous === null ? [] : [await leafHash(previous)]), ...leaves, await leafHash(receipt.entry)];
+  const root = await rangeRoot(range, receipt.index + 1 - range.length, outcome.header.entries, path);
+  must(equal(root, outcome.header.entriesRoot), "the entries are not in the block");
+  const digest = hex(await rangeRoot(leaves, 0, leaves.length, []));
+  return { outcome, value, entries, first: outcome.sequence - entries.length, written: `"entries":${entries.length},"digest":"${digest}"` };
+}
+
+/**
+ * Checks a bundle. Returns its parts, the home first, or throws Refused.
+ *
+ * @param {string} text the bundle
+ * @param {import("./receipt.js").Key[][]} signers the result of parseSigners
+ * @param {number} threshold how many of the signers must have signed, in each ledger
+ * @returns {Promise<Part[]>}
+ */
+export async function checkBundle(text, signers, threshold) {
+  const parts = [];
+  for (const part of reading(() => parseBundle(text))) {
+    parts.push(await checkPart(part, signers, threshold));
+  }
+  const [home, ...others] = parts;
+  const ledger = (/** @type {Part} */ part) => part.outcome.header.ledgerId;
+  must(others.every((part) => equal(part.outcome.key, home.outcome.key)), "a part belongs to another transaction");
+  must(new Set(parts.map(ledger)).size === parts.length, "two parts belong to the same ledger");
+  if (home.value === PLAIN_COMMIT) {
+    must(others.length === 0 && !home.outcome.joined, "something follows the commit of a ledger without shards");
+    return parts;
+  }
+  // Write the outcomes that these parts must have, and compare the texts.
+  const named = others.map((part) => {
+    const prepared = Number(/"prepared":([0-9]{1,16}),/.exec(part.value)?.[1]);
+    const done =
+      `{"outcome":"done","home":"${ledger(home)}","decision":${home.outcome.sequence},` +
+      `"prepared":${prepared},"entries":${part.entries.length}}`;
+    must(part.value === done && prepared < part.first, `ledger ${ledger(part)} has not finished this decision`);
+    return `{"ledger":"${ledger(part)}","prepared":${prepared},${part.written}}`;
+  });
+  must(
+    home.value === `{"outcome":"committed",${home.written},"parts":[${named.join(",")}]}`,
+    "the first outcome is not the commit of exactly these parts and entries",
+  );
+  return parts;
+}

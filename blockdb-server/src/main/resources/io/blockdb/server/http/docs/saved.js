@@ -1,0 +1,82 @@
+// Undoes what mail, editors and shells do to the text of a proof, by the rules of io.blockdb.proof.SavedText. The result goes to
+// the strict parser, and every hash and signature is checked afterwards.
+
+import { Refused, base64, parseEntry } from "./receipt.js";
+
+/**
+ * A signature line in a JSON string. A code page may have changed its dash, which is not signed. Wrapping may have taken its
+ * spaces.
+ */
+const SIGNATURE =
+  /((?<!\\)\\n)(?:(?:[-?]|[^ -~]){1,9} |[^ -~]{1,9}) *([!-~]{1,999}?\/[0-9a-f]{32})[ \u00a0]*([A-Za-z0-9+/]{91}=)/g;
+
+/**
+ * The text of a file. A proof begins with ASCII, so UTF-16 needs no mark. Bytes of a code page become U+FFFD.
+ *
+ * @param {Uint8Array} bytes
+ * @returns {string}
+ */
+export function savedText(bytes) {
+  const [first, second] = bytes;
+  const coding = first === 0 || first === 0xfe ? "utf-16be" : second === 0 || first === 0xff ? "utf-16le" : "utf-8";
+  return new TextDecoder(coding).decode(bytes);
+}
+
+/**
+ * The lines without the spaces and the quote marks of a mail around them.
+ *
+ * @param {string} text
+ * @returns {string[]}
+ */
+function bareLines(text) {
+  const lines = text.split(/\r*\n|\r/).map((line) => line.trim());
+  const quoted = lines.every((line) => line === "" || line.startsWith(">"));
+  return quoted ? lines.map((line) => line.replace(/^[>\s]+/, "")) : lines;
+}
+
+/**
+ * The JSON of a receipt or a bundle as it was before it was saved.
+ *
+ * @param {string} text
+ * @returns {string}
+ */
+export function savedJson(text) {
+  const joined = bareLines(text).join("");
+  const json = joined.replace(SIGNATURE, "$1\u2014 $2 $3");
+  return json !== joined || /"table" *: *"[^"\r\n]{0,999}[\r\n]/.test(text) ? withTableOfEntry(json) : json;
+}
+
+/**
+ * The name of the table is the only other text that code pages and wrapping harm. The entry has it in base64.
+ *
+ * @param {string} json
+ * @returns {string}
+ */
+function withTableOfEntry(json) {
+  const unharmed = (/** @type {string} */ name) => name.replace(/[^!-~]|\?/g, "");
+  try {
+    const { table } = parseEntry(base64(/"entry" *: *"([^"]+)"/.exec(json)?.[1], "entry"));
+    return json.replace(/("table" *: *")([^"\\]{1,999})(?=")/, (all, before, found) =>
+      unharmed(found) === unharmed(table) ? before + table : all,
+    );
+  } catch (problem) {
+    if (problem instanceof Refused) {
+      return json; // the check reports it
+    }
+    throw problem;
+  }
+}
+
+/**
+ * The verifier keys of each signer in a text. Each line is a signer, or each paragraph if the text has empty lines.
+ *
+ * @param {string} text
+ * @returns {string[][]}
+ */
+export function keysIn(text) {
+  const bare = bareLines(text).join("\n").trim();
+  return bare
+    .split(bare.includes("\n\n") ? "\n\n" : "\n")
+    .map((part) => part.split(/(?<=\+[A-Za-z0-9+/]{44}),|\s+,?/).filter(Boolean))
+    .filter((keys) => keys.length > 0);
+}

@@ -8,10 +8,11 @@ Python 3.8 or newer, and is short enough for an auditor to read before using it.
   verify_receipt.py consistency OLD.note PROOF.json [--checkpoint NEW.note] --key VKEY[,VKEY...] [--key ...] [--threshold K]
 
 RECEIPT.json may also be the bundle of a transaction. The keys may belong to several ledgers; the threshold holds for each.
-Each --key is one signer. List the keys of a signer, including its retired ones, separated by commas or line feeds. FILE '-'
+Each --key is one signer: its keys, including retired ones, separated by commas or line feeds, or a file with them. With a
+threshold above 1, a single --key lists all signers: one in each line, or in each paragraph if it has empty lines. FILE '-'
 reads standard input.
 PROOF.json is {"old_size": m, "new_size": n, "proof": ["base64", ...], "checkpoint": "the newer note"}; the last field is
-optional. Exit status: 0 valid, 1 not valid, 2 wrong usage or unreadable file.
+optional. Exit status: 0 valid, 1 not valid, 2 wrong usage, 3 a file cannot be read, so nothing was checked.
 
 A receipt proves that the history which the signers vouch for contains this entry at this position. It does not prove that
 there is no newer revision, that another key is absent, that a list is complete, that a write-once key was written only once,
@@ -21,11 +22,14 @@ or that the entry has not expired or been erased since. The time is only that of
 import argparse
 import base64
 import binascii
+import contextlib
 import datetime
 import hashlib
 import json
+import os
 import re
 import sys
+from typing import Iterator, List, Optional
 
 NUMBER_MAX = 2**53 - 1
 EMPTY_ROOT = hashlib.sha256(b"").digest()
@@ -33,6 +37,19 @@ EMPTY_ROOT = hashlib.sha256(b"").digest()
 
 class Refused(Exception):
     """A check failed; the text names the violated rule."""
+
+
+class Unreadable(Refused):
+    """The input cannot be read, so nothing was checked. It is neither proved nor disproved."""
+
+
+@contextlib.contextmanager
+def reading() -> Iterator[None]:
+    """Marks a parser: what it refuses is unreadable."""
+    try:
+        yield
+    except Refused as refused:
+        raise Unreadable(str(refused))
 
 
 def require(condition, why):
@@ -183,14 +200,15 @@ class Keyring:
             self.ledgers[name] = Signers([keys for keys in own if keys], threshold)
 
     def of(self, note):
-        require(isinstance(note, str), "the checkpoint is not a string")
         origin = Checkpoint(note).origin
         require(origin in self.ledgers, "the checkpoint belongs to ledger %s, and no key does" % origin)
         return self.ledgers[origin]
 
 
 class Checkpoint:
+    @reading()
     def __init__(self, note):
+        require(isinstance(note, str), "the checkpoint is missing, or is not a string")
         try:
             note.encode("utf-8")
         except UnicodeEncodeError:
@@ -205,7 +223,7 @@ class Checkpoint:
         require(len(lines) >= 3, "the checkpoint has fewer than three lines")
         self.origin = lines[0]
         check_origin(self.origin)
-        require(re.fullmatch(r"0|[1-9][0-9]*", lines[1]) and int(lines[1]) <= NUMBER_MAX,
+        require(re.fullmatch(r"0|[1-9][0-9]{0,15}", lines[1]) and int(lines[1]) <= NUMBER_MAX,
                 "the tree size is not a valid number")
         self.tree_size = int(lines[1])
         self.root = canonical_base64(lines[2], "the root")
@@ -371,6 +389,7 @@ FIELDS = {"version", "table", "key", "value", "salt", "sequence", "height", "ent
           "header", "block_path", "checkpoint"}
 
 
+@reading()
 def parse_json(text):
     """Parses a JSON object strictly: no repeated names, no lone surrogates, numbers as 0|[1-9][0-9]*."""
     def unique(pairs):
@@ -396,12 +415,14 @@ def parse_json(text):
     return value
 
 
+@reading()
 def number(fields, name):
     value = fields[name]
     require(type(value) is int and 0 <= value <= NUMBER_MAX, name + " is not a number from 0 to 2^53 - 1")
     return value
 
 
+@reading()
 def hashes(fields, name):
     require(isinstance(fields[name], list), name + " is not a list")
     path = [canonical_base64(item, name) for item in fields[name]]
@@ -412,16 +433,17 @@ def hashes(fields, name):
 def verify_receipt(text, signers, separate_value=None):
     """Checks a receipt and returns what it proves. The steps are those of LEDGER.md, section Receipt."""
     fields = parse_json(text)
-    require(set(fields) == FIELDS, "fields are missing or unknown")
-    require(type(fields["version"]) is int and fields["version"] == 1,
-            "the receipt's version is unknown: this verifier may be too old")
-    require(isinstance(fields["table"], str) and isinstance(fields["checkpoint"], str), "a field is not a string")
-    key = canonical_base64(fields["key"], "key")
-    value = None if fields["value"] is None else canonical_base64(fields["value"], "value")
-    salt = None if fields["salt"] is None else canonical_base64(fields["salt"], "salt")
-    sequence, height, index = (number(fields, name) for name in ("sequence", "height", "entry_index"))
-    entry_raw, header_raw = (canonical_base64(fields[name], name) for name in ("entry", "header"))
-    entry_path, block_path = hashes(fields, "entry_path"), hashes(fields, "block_path")
+    with reading():
+        require(set(fields) == FIELDS, "fields are missing or unknown")
+        require(type(fields["version"]) is int and fields["version"] == 1,
+                "the receipt's version is unknown: this verifier may be too old")
+        require(isinstance(fields["table"], str), "the table is not a string")
+        key = canonical_base64(fields["key"], "key")
+        value = None if fields["value"] is None else canonical_base64(fields["value"], "value")
+        salt = None if fields["salt"] is None else canonical_base64(fields["salt"], "salt")
+        sequence, height, index = (number(fields, name) for name in ("sequence", "height", "entry_index"))
+        entry_raw, header_raw = (canonical_base64(fields[name], name) for name in ("entry", "header"))
+        entry_path, block_path = hashes(fields, "entry_path"), hashes(fields, "block_path")
 
     # 1. The checkpoint.
     checkpoint = Checkpoint(fields["checkpoint"])
@@ -442,7 +464,8 @@ def verify_receipt(text, signers, separate_value=None):
     if separate_value is not None:
         require(entry.kind == 1, "a deletion has no value")
         require(value is None or value == separate_value, "the given value is not the one in the receipt")
-        require(value is not None or entry.salt_length == 0, "the value has a salt that the receipt withholds")
+        if value is None and entry.salt_length > 0:
+            raise Unreadable("--value cannot be compared: the value has a salt that the receipt withholds")
         value, salt = separate_value, salt or b""
     if value is not None:
         require(entry.kind == 1, "a deletion has no value")
@@ -459,11 +482,11 @@ def verify_receipt(text, signers, separate_value=None):
 def verify_consistency(old_note, new_note, proof_text, signers):
     fields = parse_json(proof_text)
     new_note = fields.get("checkpoint") if new_note is None else new_note
-    require(isinstance(new_note, str), "the newer checkpoint is missing")
+    with reading():
+        require({"old_size", "new_size", "proof"} <= set(fields), "the proof lacks old_size, new_size or proof")
     old, new = Checkpoint(old_note), Checkpoint(new_note)
     old.verify(signers)
     new.verify(signers)
-    require({"old_size", "new_size", "proof"} <= set(fields), "the proof lacks old_size, new_size or proof")
     require(number(fields, "old_size") == old.tree_size and number(fields, "new_size") == new.tree_size,
             "the proof is for other sizes")
     require(not (old.tree_size == new.tree_size and old.root != new.root),
@@ -482,23 +505,24 @@ class Part:
     """What a transaction has written in one ledger: steps 1 to 3."""
 
     def __init__(self, fields, keyring):
-        require(isinstance(fields, dict) and list(fields) == ["outcome", "previous", "entries", "path"]
-                and isinstance(fields["outcome"], dict) and isinstance(fields["entries"], list),
-                "fields of a part are missing, unknown or out of order")
+        with reading():
+            require(isinstance(fields, dict) and list(fields) == ["outcome", "previous", "entries", "path"]
+                    and isinstance(fields["outcome"], dict) and isinstance(fields["entries"], list),
+                    "fields of a part are missing, unknown or out of order")
+            raw = [canonical_base64(entry, "an entry") for entry in fields["entries"]]
+            previous = None if fields["previous"] is None else canonical_base64(fields["previous"], "previous")
         receipt = fields["outcome"]
         self.outcome, self.header, self.value, _ = verify_receipt(json.dumps(receipt), keyring.of(receipt.get("checkpoint")))
         require(self.outcome.table == "_tx" and self.value is not None, "an outcome is not an entry of _tx with its value")
-        raw = [canonical_base64(entry, "an entry") for entry in fields["entries"]]
         self.entries, self.first = [Entry(entry) for entry in raw], receipt["sequence"] - len(raw)
         require(all(entry.joined for entry in self.entries), "an entry belongs to another batch than the outcome")
         leaves = [leaf_hash(entry) for entry in raw]
         self.written = '"entries":%d,"digest":"%s"' % (len(raw), range_root(leaves, 0, len(raw), []).hex())
         if self.value == PLAIN_COMMIT and receipt["entry_index"] > len(raw):
-            previous = canonical_base64(fields["previous"], "previous")
-            require(not Entry(previous).joined, "previous is not the end of another batch, so entries may be missing")
+            require(previous and not Entry(previous).joined, "previous is not the end of another batch, so entries may be missing")
             leaves.insert(0, leaf_hash(previous))
         else:
-            require(fields["previous"] is None, "previous must be null")
+            require(previous is None, "previous must be null")
         root = range_root(leaves + [leaf_hash(base64.b64decode(receipt["entry"]))], receipt["entry_index"] - len(leaves),
                           self.header.entry_count, hashes(fields, "path"))
         require(root == self.header.entries_root, "a path does not lead to the entries_root of the block")
@@ -507,9 +531,10 @@ class Part:
 def verify_bundle(text, keyring):
     """Checks a bundle and returns its parts. It writes the outcomes that they must have, and compares the bytes."""
     fields = parse_json(text)
-    require(list(fields) == ["bundle", "parts"], "fields are missing, unknown or out of order")
-    require(number(fields, "bundle") == 1, "the bundle's version is unknown: this verifier may be too old")
-    require(isinstance(fields["parts"], list) and 1 <= len(fields["parts"]) <= 64, "a bundle has 1 to 64 parts")
+    with reading():
+        require(list(fields) == ["bundle", "parts"], "fields are missing, unknown or out of order")
+        require(number(fields, "bundle") == 1, "the bundle's version is unknown: this verifier may be too old")
+        require(isinstance(fields["parts"], list) and 1 <= len(fields["parts"]) <= 64, "a bundle has 1 to 64 parts")
     home, *others = parts = [Part(part, keyring) for part in fields["parts"]]
     require(all(part.outcome.key == home.outcome.key for part in others), "a part belongs to another transaction")
     require(len({part.header.ledger_id for part in parts}) == len(parts), "two parts belong to the same ledger")
@@ -527,18 +552,89 @@ def verify_bundle(text, keyring):
     return parts
 
 
+# ---- Files as mail, editors and shells save them (docs/verify-proofs.md). Everything is checked after these repairs.
+
+# What a code page or a typist leaves of the em dash that begins a signature line. The dash is not signed.
+DASH = r"(?:(?:[-?]|[^ -~\n]){1,9} |[^ -~\n]{1,9})"
+# A signature line of a ledger, in a note or in a JSON string. Wrapping may have taken its spaces.
+SIGNATURE = re.compile(r"(\n|(?<!\\)\\n)" + DASH + r" *([!-~]{1,999}?/[0-9a-f]{32})[ \xa0]*([A-Za-z0-9+/]{91}=)")
+
+
+def saved_text(raw: bytes) -> str:
+    """A proof begins with ASCII, so UTF-16 needs no mark. Bytes of a code page become U+FFFD."""
+    big, little = raw[:1] in (b"\0", b"\xfe"), raw[:1] == b"\xff" or raw[1:2] == b"\0"
+    return raw.decode("utf-16-be" if big else "utf-16-le" if little else "utf-8", "replace")
+
+
+def bare_lines(text: str) -> List[str]:
+    """The lines without the spaces and the quote marks of a mail around them."""
+    lines = [line.strip() for line in re.split(r"\r*\n|\r", text.lstrip("\ufeff"))]
+    return [line.lstrip("> \t\xa0") for line in lines] if all(line[:1] in ">" for line in lines) else lines
+
+
+def with_signature_lines(text: str) -> str:
+    return SIGNATURE.sub("\\1\u2014 \\2 \\3", text)
+
+
+def saved_note(text: str) -> str:
+    with contextlib.suppress(Unreadable):
+        Checkpoint(text)
+        return text
+    note, signatures = "", False
+    for index, line in enumerate(filter(None, bare_lines(text))):
+        if index >= 3 and re.match(DASH, line):
+            note, signatures = note + "\n", True
+        note += line if signatures else line + "\n"
+    return with_signature_lines(note + "\n")
+
+
+def saved_json(text: str) -> str:
+    joined = "".join(bare_lines(text))
+    repaired = with_signature_lines(joined)
+    harmed = repaired != joined or re.search(r'"table" *: *"[^"\r\n]{0,999}[\r\n]', text)
+    return with_table_of_entry(repaired) if harmed else repaired
+
+
+def with_table_of_entry(text: str) -> str:
+    """The name of the table is the only other text that code pages and wrapping harm. The entry has it in base64."""
+    table, entry = re.search(r'"table" *: *"([^"\\]{1,999})"', text), re.search(r'"entry" *: *"([^"]+)"', text)
+    if table and entry:
+        with contextlib.suppress(Refused):  # the check reports it
+            name = Entry(canonical_base64(entry[1], "entry")).table
+            if re.sub(r"[^!-~]|\?", "", name) == re.sub(r"[^!-~]|\?", "", table[1]):
+                return text[:table.start(1)] + name + text[table.end(1):]
+    return text
+
+
+def signers_in(options: List[str], threshold: int) -> List[List[str]]:
+    """The keys of each signer. One signer cannot reach a threshold above 1, so then a single text must list several."""
+    texts = [read_text(option) if not re.search(r"\+[0-9a-f]{8}\+", option) and os.path.isfile(option) else option
+             for option in options]
+    texts = ["\n".join(bare_lines(text)).strip() for text in texts]
+    if threshold > 1 and len(texts) == 1:
+        by_line = "\n\n" not in texts[0]
+        texts = re.split("\n" if by_line else "\n\n+", texts[0])
+        if by_line and len(texts) > 1:
+            print("note: each line of --key counts as a signer. If a member has several keys, join them with commas",
+                  file=sys.stderr)
+    return [list(filter(None, re.split(r"(?<=\+[A-Za-z0-9+/]{44}),|[\s\ufeff]+,?", text))) for text in texts]
+
+
 # ---- Command line
 
+# Of a longer value only the beginning is shown.
+SHOWN_CHARACTERS, SHOWN_BINARY_BYTES = 1000, 32
+
+
 def read(path):
-    with (sys.stdin.buffer if path == "-" else open(path, "rb")) as file:
+    if path == "-":
+        return sys.stdin.buffer.read()
+    with open(path, "rb") as file:
         return file.read()
 
 
 def read_text(path):
-    try:
-        return read(path).decode("utf-8")
-    except UnicodeDecodeError:
-        raise Refused(path + " is not UTF-8")
+    return saved_text(read(path))
 
 
 def moment(micros):
@@ -554,13 +650,29 @@ def show(raw):
     return repr(text) if text is not None and text.isprintable() else "0x" + raw.hex()
 
 
+def show_value(value: Optional[bytes]) -> str:
+    """A proved value on one line. repr escapes everything that a terminal would obey."""
+    if value is None:
+        return "not proved"
+    try:
+        text = value.decode("utf-8")
+        shown, whole = repr(text[:SHOWN_CHARACTERS]), len(text) <= SHOWN_CHARACTERS
+    except UnicodeDecodeError:
+        shown, whole = "0x" + value[:SHOWN_BINARY_BYTES].hex(), len(value) <= SHOWN_BINARY_BYTES
+    return "proved, %d byte%s%s: %s" % (len(value), "" if len(value) == 1 else "s", "" if whole else "; it begins", shown)
+
+
+def printable(text: object) -> str:
+    return "".join(c if c.isprintable() else repr(c)[1:-1] for c in str(text))
+
+
 def print_bundle(parts):
     print("the receipt is valid: all of transaction %s has happened" % show(parts[0].outcome.key))
     for part in parts:
         for sequence, entry in enumerate(part.entries, part.first):
             print("  ledger %s, entry %d: %s of key %s in table '%s', value digest %s" % (
-                part.header.ledger_id, sequence, "deletion" if entry.kind == 2 else "put", show(entry.key), entry.table,
-                entry.value_digest.hex()))
+                part.header.ledger_id, sequence, "deletion" if entry.kind == 2 else "put", show(entry.key),
+                printable(entry.table), entry.value_digest.hex()))
 
 
 def main():
@@ -575,14 +687,17 @@ def main():
     consistency.add_argument("proof")
     consistency.add_argument("--checkpoint", help="the newer checkpoint, if the proof does not contain it")
     for command in (receipt, consistency):
-        command.add_argument("--key", action="append", required=True, metavar="VKEY[,VKEY...]", help="a signer's keys")
+        command.add_argument("--key", action="append", required=True, metavar="VKEY[,VKEY...]", help="a signer's keys, or a file with them")
         command.add_argument("--threshold", type=int, default=1)
     arguments = parser.parse_args()
     for stream in (sys.stdout, sys.stderr):  # print any key, whatever the locale
         stream.reconfigure(encoding="utf-8", errors="backslashreplace")
     try:
-        keyring = Keyring([keys.replace(",", " ").split() for keys in arguments.key], arguments.threshold)
-        text = read_text(arguments.receipt if arguments.command == "receipt" else arguments.old)
+        try:
+            keyring = Keyring(signers_in(arguments.key, arguments.threshold), arguments.threshold)
+        except Refused as refused:
+            parser.error("--key, --threshold: %s" % refused)
+        text = saved_json(read_text(arguments.receipt)) if arguments.command == "receipt" else saved_note(read_text(arguments.old))
         fields = parse_json(text) if arguments.command == "receipt" else {}
         if "bundle" in fields:
             if arguments.value:
@@ -592,24 +707,24 @@ def main():
             value = read(arguments.value) if arguments.value else None
             entry, header, value, checkpoint = verify_receipt(text, keyring.of(fields.get("checkpoint")), value)
             print("the receipt is valid: %s of key %s in table '%s'"
-                  % ("deletion" if entry.kind == 2 else "put", show(entry.key), entry.table))
-            print("  author:     %s" % (entry.author or "(none)"))
+                  % ("deletion" if entry.kind == 2 else "put", show(entry.key), printable(entry.table)))
+            print("  author:     %s" % printable(entry.author or "(none)"))
             print("  time:       %s, by the writer's clock" % moment(header.timestamp))
             print("  expires:    %s" % (moment(entry.expires_at) if entry.expires_at else "never"))
             if entry.kind == 1:
-                print("  value:      %s" % ("not proved" if value is None else "proved, %d byte%s" % (len(value), "" if len(value) == 1 else "s")))
+                print("  value:      %s" % show_value(value))
             print("  ledger:     %s, block %d of %d" % (checkpoint.origin, header.height, checkpoint.tree_size))
         else:
             old, new = verify_consistency(
-                text, read_text(arguments.checkpoint) if arguments.checkpoint else None,
-                read_text(arguments.proof), keyring.of(text))
+                text, saved_note(read_text(arguments.checkpoint)) if arguments.checkpoint else None,
+                saved_json(read_text(arguments.proof)), keyring.of(text))
             print("the ledger of %d blocks grew out of the one of %d blocks" % (new.tree_size, old.tree_size))
+    except (Unreadable, OSError) as error:
+        print("cannot read: %s. Nothing is proved or disproved" % printable(error), file=sys.stderr)
+        return 3
     except Refused as refused:
-        print("REFUSED: %s" % refused, file=sys.stderr)
+        print("REFUSED: %s" % printable(refused), file=sys.stderr)
         return 1
-    except OSError as error:
-        print("cannot read: %s" % error, file=sys.stderr)
-        return 2
     return 0
 
 

@@ -262,7 +262,7 @@ final class BackupTest {
         for (int length : new int[] {5, packed.length / 2}) {
             Files.write(plain, Arrays.copyOf(packed, length));
             CliHarness.Result cut = nowhere.run("check-export", plain.toString(), "--key", vkey);
-            assertEquals(ExitCode.NO, cut.exit());
+            assertEquals(ExitCode.COULD_NOT, cut.exit());
             assertTrue(cut.err().contains("the compressed file is damaged or cut: "), cut.err());
             assertFalse(cut.err().contains("Exception"), cut.err());
         }

@@ -2,12 +2,14 @@ package io.blockdb.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.BlockHeader;
+import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.EntryLeaf;
@@ -21,6 +23,7 @@ import io.blockdb.proof.SigningKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -121,7 +124,7 @@ final class CheckProofsTest {
                   Kind:      put
                   Table:     default
                   Key:       invoice-17
-                  Value:     proved, 4 bytes
+                  Value:     proved, 4 bytes: paid
                   Author:    alice
                   Time:      2023-11-14T22:13:20.000002Z by the writer's clock
                   Expires:   never
@@ -146,6 +149,66 @@ final class CheckProofsTest {
                     "receipt.json", receipt(leaf, key, new byte[0], new byte[0]).toJson());
             String out = cli.run("check-receipt", file, "--key", VKEY).done();
             assertTrue(out.contains("\n  Key:       " + each[1] + "\n"), out);
+        }
+    }
+
+    private void assertShown(byte[] value, String expected) throws IOException {
+        byte[] key = {'k'};
+        String file = file(
+                "receipt.json",
+                receipt(leaf(1, key, value, new byte[0]), key, value, new byte[0])
+                        .toJson());
+        String out = cli.run("check-receipt", file, "--key", VKEY).done();
+        assertTrue(out.contains("\n  Value:     proved, " + expected + "\n  Author: "), out);
+    }
+
+    @Test
+    void theValueIsShownOnOneLineThatNoTerminalObeys() throws Exception {
+        String part = "; --output json has all of it, and it begins";
+        assertShown(new byte[0], "0 bytes");
+        assertShown("ü\u001b[2J\r\n\u009b\u202e\\".getBytes(UTF_8), "14 bytes: ü\\u001b[2J\\r\\n\\u009b\\u202e\\\\");
+        assertShown(new byte[] {-1, 0x1b}, "2 bytes, in hex: ff1b");
+        assertShown(Arrays.copyOf(new byte[] {-1}, 33), "33 bytes" + part + " in hex: ff" + "00".repeat(31));
+        assertShown("😀".repeat(1000).getBytes(UTF_8), "4,000 bytes: " + "😀".repeat(1000));
+        assertShown("😀".repeat(1001).getBytes(UTF_8), "4,004 bytes" + part + ": " + "😀".repeat(1000));
+    }
+
+    @Test
+    void aKeyMayHaveACommaInItsName() throws Exception {
+        put(null);
+        Origin named = new Origin("acme,inc", LEDGER);
+        Checkpoint signed = Checkpoint.sign(named, 3, checkpoint(3).root(), List.of(KEY));
+        String growth =
+                file("growth.json", new GrowthProof(new ConsistencyProof(3, 3, List.of()), signed.note()).toJson());
+        String keys =
+                KEY.verifierKey(named) + "," + KEY.verifierKey(new Origin("other", LedgerId.parse("b8".repeat(16))));
+        cli.run("check-consistency", file("note", signed.note()), growth, "--key", keys)
+                .done();
+    }
+
+    @Test
+    void aServerCannotAnswerWithTheProofOfSomethingElse() throws Exception {
+        String receipt = Files.readString(Path.of(put(null)));
+        String bundle =
+                new Bundle(List.of(new Bundle.Part(Receipt.parse(receipt), null, List.of(), List.of()))).toJson();
+        try (ScriptedServer server = new ScriptedServer()) {
+            cli.unset("BLOCKDB_DATA_DIR").set("BLOCKDB_URL", server.url());
+            server.text(200, "application/json", bundle);
+            CliHarness.Result other = cli.run("tx", "receipt", "mine");
+            assertEquals(ExitCode.COULD_NOT, other.exit());
+            assertTrue(other.err().contains("expected transaction 'mine', found 'invoice-17'"), other.err());
+
+            String commit = "{'success':true,'ledger_id':'" + LEDGER + "','height':2,'block_hash':'" + Hash.ZERO
+                    + "','timestamp':1,'sequence_number':";
+            Path kept = temp.resolve("kept.json");
+            for (String[] asked : new String[][] {{"invoice-18", "2"}, {"invoice-17", "1"}, {"invoice-17", "2"}}) {
+                assertFalse(Files.exists(kept));
+                server.json(201, commit + asked[1] + "}").text(200, "application/json", receipt);
+                other = cli.run("put", asked[0], "paid", "--receipt", kept.toString());
+                assertEquals(
+                        !Files.exists(kept), other.err().contains("is not about the requested entry"), other.err());
+            }
+            assertTrue(Files.exists(kept));
         }
     }
 
@@ -190,9 +253,9 @@ final class CheckProofsTest {
         String withheld = file("salted.json", receipt(salted, key, null, null).toJson());
         cli.run("check-receipt", withheld, "--key", VKEY, "--value", value)
                 .failed(
-                        ExitCode.NO,
-                        "✗ The receipt is not valid\n  value: the value was written with a salt, which the receipt"
-                                + " does not contain: --value cannot be compared");
+                        ExitCode.COULD_NOT,
+                        "Error: --value cannot be compared: the value was written with a salt, which the receipt does"
+                                + " not contain. Check the receipt without --value");
     }
 
     @Test
@@ -219,7 +282,10 @@ final class CheckProofsTest {
                         ExitCode.NO,
                         "✗ The receipt is not valid\n  checkpoint: 0 of the given signers have signed it, 1 are needed");
         cli.run("check-receipt", file("c", "{}"), "--key", VKEY)
-                .failed(ExitCode.NO, "✗ The receipt is not valid\n  form: receipt has 0 of its 13 fields");
+                .failed(
+                        ExitCode.COULD_NOT,
+                        "Error: " + temp.resolve("c") + " cannot be read as a receipt: receipt has 0 of its 13"
+                                + " fields. It is neither proved nor disproved: ask for the original file");
         cli.run("check-receipt", temp.resolve("none").toString(), "--key", VKEY)
                 .failed(
                         ExitCode.COULD_NOT,

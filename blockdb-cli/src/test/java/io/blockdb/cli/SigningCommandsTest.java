@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
@@ -12,6 +14,7 @@ import io.blockdb.proof.Receipt;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -230,6 +233,26 @@ final class SigningCommandsTest {
         CliHarness.Result wrong = cli.run("put", "m", "v", "--receipt", file("m.json"), "--signing-key", file("none"));
         assertEquals(3, wrong.exit());
         assertTrue(wrong.err().contains("the signing key " + file("none") + " does not exist"), wrong.err());
+    }
+
+    @Test
+    void theKeysOfOneMemberFormAParagraph() throws IOException {
+        cli.run("put", "k", "v").done();
+        try (BlockDb db = BlockDb.open(cli.directory(), Options.defaults().withNodeName("other"))) {
+            db.rotateKey();
+        }
+        assertEquals(2, cli.run("key").done().lines().count(), "a line is enough for each member");
+        cli.run("key", "rotate");
+        String printed = cli.run("key").done();
+        List<String> ids = cli.run("key", "--output", "csv")
+                .done()
+                .lines()
+                .skip(1)
+                .map(line -> line.substring(0, 8))
+                .toList();
+        assertEquals(
+                ids.get(0) + "\n" + ids.get(2) + "\n\n" + ids.get(1) + "\n",
+                printed.replaceAll("(?m)^[^+\n]+\\+(\\w{8}).*$", "$1"));
     }
 
     @Test

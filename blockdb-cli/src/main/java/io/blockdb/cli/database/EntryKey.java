@@ -1,6 +1,8 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
+import io.blockdb.proof.Receipt;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +18,13 @@ public record EntryKey(long sequence, @Nullable TableName table, byte @Nullable 
     /** An entry of which only the number is known. */
     public static EntryKey of(long sequence) {
         return new EntryKey(sequence, null, null);
+    }
+
+    /** Whether a receipt is about this entry. This does not check the receipt. */
+    public boolean isAnsweredBy(Receipt receipt) {
+        return receipt.sequence() == sequence
+                && (table == null || table.toString().equals(receipt.table()))
+                && (key == null || Arrays.equals(key, receipt.key()));
     }
 
     @Override

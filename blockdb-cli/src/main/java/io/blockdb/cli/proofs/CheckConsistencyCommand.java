@@ -31,6 +31,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Needs no database and no network. PROOF is the output of prove-consistency. It contains the newer",
             "checkpoint, unless --checkpoint names that. Exit code 1: the check failed; standard error says why.",
+            "Exit code 3: a file cannot be read, so nothing was checked.",
             "",
             "Examples:",
             "  blockdb-cli prove-consistency --from monday.note > growth.json",
@@ -67,12 +68,17 @@ public final class CheckConsistencyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        Keyring keyring = keys.keyring();
-        byte[] json = ProofFile.read(session(), proofFile);
+        Keyring keyring = keys.keyring(messages());
+        Checkpoint old = ProofFile.checkpoint(session(), older);
+        GrowthProof proof;
+        Checkpoint newer;
         try {
-            Checkpoint old = ProofFile.checkpoint(session(), older);
-            GrowthProof proof = parse(json);
-            Checkpoint newer = newer(proof);
+            proof = GrowthProof.parse(ProofFile.json(session(), proofFile));
+            newer = newer(proof);
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(proofFile, "a consistency proof", e);
+        }
+        try {
             if (!old.origin().equals(newer.origin())) {
                 throw new ProofException(
                         ProofException.Step.CONSISTENCY,
@@ -91,15 +97,7 @@ public final class CheckConsistencyCommand extends BaseCommand {
         }
     }
 
-    private GrowthProof parse(byte[] json) throws ProofException {
-        try {
-            return GrowthProof.parse(json);
-        } catch (MalformedException e) {
-            throw new ProofException(ProofException.Step.FORM, proofFile + ": " + e.getMessage());
-        }
-    }
-
-    private Checkpoint newer(GrowthProof proof) throws IOException, ProofException {
+    private Checkpoint newer(GrowthProof proof) throws IOException, MalformedException {
         if (newerFile != null) {
             return ProofFile.checkpoint(session(), newerFile);
         }
@@ -107,11 +105,7 @@ public final class CheckConsistencyCommand extends BaseCommand {
         if (note == null) {
             throw new UsageException(proofFile + " does not hold the newer checkpoint; name it with --checkpoint");
         }
-        try {
-            return Checkpoint.parse(note);
-        } catch (MalformedException e) {
-            throw new ProofException(ProofException.Step.CHECKPOINT, proofFile + ": " + e.getMessage());
-        }
+        return Checkpoint.parse(note);
     }
 
     /** The message for two checkpoints of the same size with different roots. */

@@ -11,14 +11,19 @@ import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProofExportChecker;
+import io.blockdb.proof.SavedText;
 import java.io.BufferedInputStream;
-import java.io.ByteArrayOutputStream;
+import java.io.BufferedReader;
 import java.io.EOFException;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
@@ -37,6 +42,7 @@ import picocli.CommandLine.Parameters;
             "leaf, every block and the root of the tree are recomputed from the values and compared with the",
             "checkpoint. This proves that nothing is missing, added or changed, except values that an entry of",
             "_erasures erased. Exit code 1: the check failed; standard error says where and why.",
+            "Exit code 3: the file cannot be read, or it breaks off within a line.",
             "",
             "Examples:",
             "  blockdb-cli check-export ledger.proofs.gz --key \"$(cat blockdb.vkey)\"",
@@ -56,6 +62,7 @@ public final class CheckExportCommand extends BaseCommand {
     private static final List<Column> REFUSED =
             List.of(Column.flag("valid", ""), Column.text("failed_step", ""), Column.text("reason", ""));
 
+    private static final byte[] GZIP_MAGIC = {0x1f, (byte) 0x8b};
     private static final int BUFFER_SIZE = 256 << 10;
 
     /** Enough for a line with the largest value, its key and its leaf data in base64. */
@@ -75,24 +82,30 @@ public final class CheckExportCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        ProofExportChecker checker = new ProofExportChecker(keys.verifier());
+        ProofExportChecker checker = new ProofExportChecker(keys.verifier(messages()));
         try {
             ProofExportChecker.Result result;
             try (ProgressBar bar = new ProgressBar(session(), "Checking");
-                    InputStream in = open()) {
+                    BufferedReader in = open()) {
                 result = check(in, checker, bar);
             } catch (EOFException | ZipException e) {
-                throw new ProofException(
-                        ProofException.Step.FORM, "the compressed file is damaged or cut: " + Failure.text(e));
+                throw unreadable(new IOException("the compressed file is damaged or cut: " + Failure.text(e), e));
             }
             print(result, format);
             return ExitCode.DONE;
         } catch (ProofException e) {
+            if (e.getCause() instanceof MalformedException) {
+                throw unreadable(new IOException(e.reason(), e));
+            }
             return refuse(e, format);
         }
     }
 
-    private InputStream open() throws IOException {
+    private IOException unreadable(IOException problem) {
+        return ProofFile.unreadable(file, "a proof export", problem);
+    }
+
+    private BufferedReader open() throws IOException {
         InputStream raw;
         if (file.equals("-")) {
             if (session().shared() != null) {
@@ -103,16 +116,34 @@ public final class CheckExportCommand extends BaseCommand {
             raw = new FileInputStream(file);
         }
         BufferedInputStream in = new BufferedInputStream(raw, BUFFER_SIZE);
-        in.mark(2);
-        boolean packed = in.read() == 0x1f && in.read() == 0x8b;
-        in.reset();
-        return packed ? new BufferedInputStream(new GZIPInputStream(in, BUFFER_SIZE), BUFFER_SIZE) : in;
+        if (Arrays.equals(start(in), GZIP_MAGIC)) {
+            in = new BufferedInputStream(new GZIPInputStream(in, BUFFER_SIZE), BUFFER_SIZE);
+        }
+        return new BufferedReader(new InputStreamReader(in, SavedText.charset(start(in))));
     }
 
-    private static ProofExportChecker.Result check(InputStream in, ProofExportChecker checker, ProgressBar bar)
+    /** The first two bytes, which stay in the stream. */
+    private static byte[] start(BufferedInputStream in) throws IOException {
+        in.mark(2);
+        byte[] start = in.readNBytes(2);
+        in.reset();
+        return start;
+    }
+
+    private ProofExportChecker.Result check(BufferedReader in, ProofExportChecker checker, ProgressBar bar)
             throws IOException, ProofException {
-        for (byte[] line; (line = line(in)) != null; ) {
-            checker.line(line);
+        String line = line(in);
+        if (line == null) {
+            throw unreadable(new IOException("it is empty"));
+        }
+        for (; line != null; line = line(in)) {
+            // Saving does not harm the lines of the entries, and they are too many to search.
+            byte[] json = line.startsWith("{\"entry\"") && line.endsWith("}")
+                    ? line.getBytes(StandardCharsets.UTF_8)
+                    : SavedText.json(line);
+            if (json.length > 0) {
+                checker.line(json);
+            }
             if (bar.due()) {
                 bar.showWithTimeLeft(
                         checker.blocks(), checker.blocksStated(), Counts.format(checker.blocks(), "block"));
@@ -121,23 +152,18 @@ public final class CheckExportCommand extends BaseCommand {
         return checker.finish();
     }
 
-    /** The next line; null at the end of the file. */
-    private static byte @Nullable [] line(InputStream in) throws IOException, ProofException {
-        ByteArrayOutputStream line = new ByteArrayOutputStream(256);
-        for (int next; (next = in.read()) >= 0; ) {
-            if (next == '\n') {
-                return line.toByteArray();
+    /** The next line that is not blank; null at the end of the file. */
+    private @Nullable String line(BufferedReader in) throws IOException {
+        StringBuilder line = new StringBuilder(256);
+        for (int next; (next = in.read()) >= 0 && (line.isEmpty() || (next != '\n' && next != '\r')); ) {
+            if (!line.isEmpty() || !Character.isWhitespace(next)) {
+                line.append((char) next);
             }
-            line.write(next);
-            if (line.size() > LINE_LENGTH_MAX) {
-                throw new ProofException(
-                        ProofException.Step.FORM, "a line is longer than " + Sizes.format(LINE_LENGTH_MAX));
+            if (line.length() > LINE_LENGTH_MAX) {
+                throw unreadable(new IOException("a line is longer than " + Sizes.format(LINE_LENGTH_MAX)));
             }
         }
-        if (line.size() > 0) {
-            throw new ProofException(ProofException.Step.FORM, "the last line is incomplete: the file was cut off");
-        }
-        return null;
+        return line.isEmpty() ? null : line.toString();
     }
 
     private void print(ProofExportChecker.Result result, OutputFormat format) throws IOException {

@@ -22,8 +22,8 @@ import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -38,8 +38,9 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Needs no database and no network. Prints what the receipt proves. Exit code 1: the receipt is not",
-            "valid; standard error names the step that failed. FILE may also be the bundle of 'tx receipt'. A",
-            "--key may have keys of several ledgers; --threshold holds for each ledger.",
+            "valid; standard error names the step that failed. Exit code 3: a file cannot be read, so nothing",
+            "was checked. FILE may also be the bundle of 'tx receipt'. A --key may have keys of several",
+            "ledgers; --threshold holds for each ledger.",
             "",
             "A receipt does not prove that there is no newer revision, that another key is absent, that a list is",
             "complete, that a write-once key was written only once, that the writer's clock was right, or that",
@@ -51,6 +52,11 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli check-receipt r.json --key \"$KEY\" --value invoice-17.pdf"
         })
 public final class CheckReceiptCommand extends BaseCommand {
+    /** Of a longer value only the beginning is shown. */
+    private static final int SHOWN_CHARACTERS = 1000;
+
+    private static final int SHOWN_BINARY_BYTES = 32;
+
     private static final List<Column> COLUMNS = List.of(
             Column.flag("valid", ""),
             Column.text("kind", ""),
@@ -97,35 +103,40 @@ public final class CheckReceiptCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        Keyring keyring = keys.keyring();
-        byte[] json = ProofFile.read(session(), file);
+        Keyring keyring = keys.keyring(messages());
+        byte[] json = ProofFile.json(session(), file);
         byte[] value = valueFile == null ? null : ProofFile.read(session(), valueFile);
         try {
             if (Bundle.isBundle(json)) {
-                return checkBundle(json, keyring, format);
+                return checkBundle(Bundle.parse(json), keyring, format);
             }
-            Receipt receipt = parse(json);
-            CheckpointVerifier trusted = keyring.of(receipt);
-            Checkpoint remembered = checkpointFile == null ? null : remembered(receipt, trusted);
+            Receipt receipt = Receipt.parse(json);
+            Checkpoint signed = Checkpoint.parse(receipt.checkpoint());
+            Checkpoint remembered = checkpointFile == null ? null : ProofFile.checkpoint(session(), checkpointFile);
+            CheckpointVerifier trusted = keyring.of(signed.origin().ledgerId());
+            if (remembered != null) {
+                refuseTwoHistories(remembered, signed, trusted);
+            }
             ProvedEntry proved = ReceiptVerifier.verify(withValue(receipt, value), trusted);
             print(proved, format, remembered == null ? null : compare(remembered, proved.checkpoint(), trusted));
             return ExitCode.DONE;
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(file, "a receipt", e);
         } catch (ProofException e) {
             return refuse(e, format);
         }
     }
 
-    private int checkBundle(byte[] json, Keyring keyring, OutputFormat format) throws IOException, ProofException {
+    private int checkBundle(Bundle bundle, Keyring keyring, OutputFormat format)
+            throws IOException, MalformedException, ProofException {
         if (valueFile != null || checkpointFile != null) {
             throw new UsageException("--value and --checkpoint are for the receipt of one entry, and " + file
                     + " is the bundle of a transaction");
         }
-        ProvedTransaction proved;
-        try {
-            proved = BundleVerifier.verify(Bundle.parse(json), keyring);
-        } catch (MalformedException e) {
-            throw new ProofException(ProofException.Step.FORM, e.getMessage());
+        for (Bundle.Part part : bundle.parts()) {
+            Checkpoint unused = Checkpoint.parse(part.outcome().checkpoint()); // unreadable is not invalid
         }
+        ProvedTransaction proved = BundleVerifier.verify(bundle, keyring);
         if (format == OutputFormat.JSON) {
             out().line(BundleReport.json(proved));
         } else {
@@ -135,16 +146,8 @@ public final class CheckReceiptCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private static Receipt parse(byte[] json) throws ProofException {
-        try {
-            return Receipt.parse(json);
-        } catch (MalformedException e) {
-            throw new ProofException(ProofException.Step.FORM, e.getMessage());
-        }
-    }
-
     /** Returns the receipt with the value that was given separately. */
-    private static Receipt withValue(Receipt receipt, byte @Nullable [] value) throws ProofException {
+    private static Receipt withValue(Receipt receipt, byte @Nullable [] value) throws IOException, ProofException {
         byte[] own = receipt.value();
         if (value == null) {
             return receipt;
@@ -162,10 +165,8 @@ public final class CheckReceiptCommand extends BaseCommand {
                 throw new ProofException(ProofException.Step.VALUE, "a deletion has no value to compare --value with");
             }
             if (entry.saltLength() > 0) {
-                throw new ProofException(
-                        ProofException.Step.VALUE,
-                        "the value was written with a salt, which the receipt does not contain: --value cannot be"
-                                + " compared");
+                throw new IOException("--value cannot be compared: the value was written with a salt, which the"
+                        + " receipt does not contain. Check the receipt without --value");
             }
         } catch (MalformedException e) {
             throw new ProofException(ProofException.Step.ENTRY, e.getMessage());
@@ -174,22 +175,15 @@ public final class CheckReceiptCommand extends BaseCommand {
     }
 
     /**
-     * Returns the checkpoint that the user already trusts. First checks whether one key has signed two different
-     * histories: a valid signature of the key on each note is evidence, even if another line makes a note invalid.
+     * Checks whether one key has signed two different histories. A valid signature of the key on each note is evidence,
+     * even if another line makes a note invalid.
      */
-    private Checkpoint remembered(Receipt receipt, CheckpointVerifier trusted) throws IOException, ProofException {
-        Checkpoint remembered = ProofFile.checkpoint(session(), checkpointFile == null ? "" : checkpointFile);
-        Checkpoint ofReceipt;
-        try {
-            ofReceipt = Checkpoint.parse(receipt.checkpoint());
-        } catch (MalformedException e) {
-            throw new ProofException(ProofException.Step.CHECKPOINT, e.getMessage());
-        }
+    private static void refuseTwoHistories(Checkpoint remembered, Checkpoint ofReceipt, CheckpointVerifier trusted)
+            throws ProofException {
         if (!trusted.convicted(remembered, ofReceipt).isEmpty()) {
             throw new ProofException(
                     ProofException.Step.CONSISTENCY, CheckConsistencyCommand.evidence(trusted, remembered, ofReceipt));
         }
-        return remembered;
     }
 
     /** Compares the receipt's checkpoint with the trusted one. Returns a note on what remains to be proved, or null. */
@@ -246,13 +240,9 @@ public final class CheckReceiptCommand extends BaseCommand {
                     "Value",
                     value == null
                             ? "not proved: the receipt does not contain it"
-                            : "proved, " + Counts.format(value.length, "byte"));
+                            : "proved, " + Counts.format(value.length, "byte") + shown(value));
         }
-        fact(
-                "Author",
-                proved.author().isEmpty()
-                        ? "not named"
-                        : exactly(proved.author().getBytes(StandardCharsets.UTF_8)));
+        fact("Author", proved.author().isEmpty() ? "not named" : exactly(proved.author()));
         fact("Time", TableRows.time(proved.timestamp()) + " by the writer's clock");
         fact("Expires", proved.expiresAt() == 0 ? "never" : TableRows.time(proved.expiresAt()));
         fact("Sequence", proved.sequence() + (proved.joinedToNext() ? ", written together with the next" : ""));
@@ -263,10 +253,28 @@ public final class CheckReceiptCommand extends BaseCommand {
         out().line("  Not proved: that there is no newer revision; check-receipt --help says what else is not.");
     }
 
+    /** What follows the length of a proved value: the value on one line, safe for a terminal. */
+    private static String shown(byte[] value) {
+        String text = Text.decode(value);
+        String part = "; --output json has all of it, and it begins";
+        if (text == null) {
+            return (value.length > SHOWN_BINARY_BYTES ? part : ",") + " in hex: "
+                    + HexFormat.of().formatHex(value, 0, Math.min(value.length, SHOWN_BINARY_BYTES));
+        }
+        if (text.codePointCount(0, text.length()) > SHOWN_CHARACTERS) {
+            return part + ": " + exactly(text.substring(0, text.offsetByCodePoints(0, SHOWN_CHARACTERS)));
+        }
+        return text.isEmpty() ? "" : ": " + exactly(text);
+    }
+
     /** Formats bytes unambiguously: a backslash in the text is doubled, unlike one that begins an escape. */
     static String exactly(byte[] bytes) {
         String text = Text.decode(bytes);
-        return text == null ? Text.shown(bytes) : Text.printable(text.replace("\\", "\\\\"));
+        return text == null ? Text.shown(bytes) : exactly(text);
+    }
+
+    private static String exactly(String text) {
+        return Text.printable(text.replace("\\", "\\\\"));
     }
 
     private void fact(String name, String value) throws IOException {

@@ -11,7 +11,9 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.db.LedgerKey;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -26,6 +28,8 @@ import picocli.CommandLine.Mixin;
             "Prints a line for each key that signs or has signed for this ledger, oldest first. 'check-receipt'",
             "takes these keys as --key, on separate lines or joined by commas. --output table shows which keys",
             "still sign. With shards, it prints the keys of all ledgers, in the order of the shards.",
+            "If a member of a cluster has several keys, the keys of each member form a paragraph, so that",
+            "--threshold counts the member once.",
             "",
             "Examples:",
             "  blockdb-cli key",
@@ -63,9 +67,7 @@ public final class KeyCommand extends BaseCommand {
             keys.addAll(source.reading(Database::keys));
         }
         if (format == OutputFormat.RAW) {
-            for (LedgerKey key : keys) {
-                out().line(key.key().toString());
-            }
+            print(keys);
             return ExitCode.DONE;
         }
         try (Rows rows = Rows.of(format, session(), COLUMNS)) {
@@ -80,5 +82,26 @@ public final class KeyCommand extends BaseCommand {
             }
         }
         return ExitCode.DONE;
+    }
+
+    /** A line for each key. Empty lines separate the signers only if a line is not enough for one of them. */
+    private void print(List<LedgerKey> keys) throws IOException {
+        Map<String, List<LedgerKey>> signers = new LinkedHashMap<>();
+        for (LedgerKey key : keys) {
+            signers.computeIfAbsent(key.key().origin() + " " + key.node(), unused -> new ArrayList<>())
+                    .add(key);
+        }
+        boolean paragraphs = signers.size() < keys.size()
+                && keys.stream().map(LedgerKey::node).distinct().count() > 1;
+        boolean first = true;
+        for (List<LedgerKey> paragraph : paragraphs ? signers.values() : List.of(keys)) {
+            if (!first) {
+                out().line("");
+            }
+            first = false;
+            for (LedgerKey key : paragraph) {
+                out().line(key.key().toString());
+            }
+        }
     }
 }

@@ -1,24 +1,28 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.cli.Failure;
 import io.blockdb.cli.UsageException;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.session.Session;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
-import io.blockdb.proof.ProofException;
+import io.blockdb.proof.SavedText;
 import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Files that are handed over as proofs: receipts, checkpoints, consistency proofs, and values that go with them. */
+/**
+ * Files that are handed over as proofs: receipts, checkpoints, consistency proofs, and values that go with them. A file
+ * that cannot be read proves nothing and disproves nothing, so it causes an {@link IOException}.
+ */
 final class ProofFile {
     /** Enough for a receipt of the largest value, in base64 and with escapes. */
     private static final int LENGTH_MAX = 64 << 20;
 
     private ProofFile() {}
 
-    /** Reads a file; {@code -} is standard input. */
+    /** Reads a file byte for byte; {@code -} is standard input. */
     static byte[] read(Session session, String file) throws IOException {
         if (file.equals("-")) {
             if (session.shared() != null) {
@@ -35,17 +39,35 @@ final class ProofFile {
     private static byte[] limited(InputStream in, String what) throws IOException {
         byte[] bytes = in.readNBytes(LENGTH_MAX + 1);
         if (bytes.length > LENGTH_MAX) {
-            throw new UsageException(what + " is not a proof: it is larger than " + Sizes.format(LENGTH_MAX));
+            throw new IOException(what + " is not a proof: it is larger than " + Sizes.format(LENGTH_MAX));
         }
         return bytes;
     }
 
+    /** The text of a file, in whichever encoding it was saved. */
+    static String text(Session session, String file) throws IOException {
+        return SavedText.decode(read(session, file));
+    }
+
+    /** The JSON in a file, as it was before it was saved. */
+    static byte[] json(Session session, String file) throws IOException {
+        return SavedText.json(text(session, file));
+    }
+
     /** The checkpoint in a file. */
-    static Checkpoint checkpoint(Session session, String file) throws IOException, ProofException {
+    static Checkpoint checkpoint(Session session, String file) throws IOException {
         try {
-            return Checkpoint.parse(read(session, file));
+            return SavedText.checkpoint(text(session, file));
         } catch (MalformedException e) {
-            throw new ProofException(ProofException.Step.CHECKPOINT, file + ": " + e.getMessage());
+            throw unreadable(file, "a checkpoint", e);
         }
+    }
+
+    /** @param expected what the file should be, with its article */
+    static IOException unreadable(String file, String expected, Exception problem) {
+        return new IOException(
+                (file.equals("-") ? "standard input" : file) + " cannot be read as " + expected + ": "
+                        + Failure.text(problem) + ". It is neither proved nor disproved: ask for the original file",
+                problem);
     }
 }

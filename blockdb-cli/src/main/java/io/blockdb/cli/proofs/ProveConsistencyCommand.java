@@ -10,7 +10,9 @@ import io.blockdb.cli.output.Counts;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.SavedText;
 import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -82,9 +84,9 @@ public final class ProveConsistencyCommand extends BaseCommand {
 
     private Checkpoint parse(String option, String file) throws IOException {
         try {
-            return ProofFile.checkpoint(session(), file);
-        } catch (ProofException e) {
-            throw new UsageException(option + " " + e.reason());
+            return SavedText.checkpoint(ProofFile.text(session(), file));
+        } catch (MalformedException e) {
+            throw new UsageException(option + " " + file + ": " + e.getMessage());
         }
     }
 

@@ -24,7 +24,6 @@ import io.blockdb.proof.Receipt;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -80,12 +79,12 @@ final class VerifiedLedger {
     Found proved(Revision found) throws IOException {
         try {
             Checkpoint before = ledger.remembered();
-            Receipt receipt = Objects.requireNonNull(
-                    signing.receipt(db -> new EntryKey(found.sequence(), found.table(), found.key())));
+            EntryKey asked = new EntryKey(found.sequence(), found.table(), found.key());
+            Receipt receipt = Objects.requireNonNull(signing.receipt(db -> asked));
             ProvedReceipt proved = ledger.check(receipt, before);
             ProvedEntry entry = proved.entry();
             byte[] value = entry.value();
-            if (!entry.table().equals(found.table()) || !Arrays.equals(entry.key(), found.key()) || value == null) {
+            if (!asked.isAnsweredBy(receipt) || value == null) {
                 session.messages().error("the receipt does not belong to this key and value. The value is not shown");
                 return null;
             }

@@ -26,6 +26,7 @@ import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SavedText;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
@@ -278,7 +279,8 @@ public final class VerifyCommand extends BaseCommand {
                         "--checkpoint " + file + " is not a checkpoint: it has " + Files.size(file) + " bytes");
             }
             try {
-                claims.add(new RootClaim(file.toString(), Checkpoint.parse(Files.readAllBytes(file)), keys));
+                Checkpoint kept = SavedText.checkpoint(SavedText.decode(Files.readAllBytes(file)));
+                claims.add(new RootClaim(file.toString(), kept, keys));
             } catch (MalformedException e) {
                 throw new UsageException("--checkpoint " + file + " is not a checkpoint: " + e.getMessage());
             }

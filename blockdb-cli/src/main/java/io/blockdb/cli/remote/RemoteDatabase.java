@@ -448,7 +448,11 @@ public final class RemoteDatabase implements Database {
                 : Call.get("/api/v1/receipt").key(key).with("table", entry.table());
         call.with("sequence", entry.sequence()).patient();
         try {
-            return Receipt.parse(ask(call).body());
+            Receipt receipt = Receipt.parse(ask(call).body());
+            if (!entry.isAnsweredBy(receipt)) {
+                throw new MalformedException("it is not about the requested " + entry + " and its key: " + receipt);
+            }
+            return receipt;
         } catch (MalformedException e) {
             throw misread("receipt", e);
         }

@@ -8,10 +8,11 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Asks a server for proofs that concern its shards. Nothing is checked here but their form. */
+/** Asks a server for proofs that concern its shards. It checks only their form and their subject. */
 public final class RemoteProofs {
     private RemoteProofs() {}
 
@@ -50,7 +51,12 @@ public final class RemoteProofs {
                 .segment("receipt")
                 .with("cosigned", cosigned ? "true" : null);
         try {
-            return Bundle.parse(server.ask(call.patient()).body());
+            Bundle bundle = Bundle.parse(server.ask(call.patient()).body());
+            String found = new String(bundle.parts().get(0).outcome().key(), StandardCharsets.UTF_8);
+            if (!found.equals(transaction)) {
+                throw new MalformedException("expected transaction '" + transaction + "', found '" + found + "'");
+            }
+            return bundle;
         } catch (AbsentException e) {
             return null;
         } catch (MalformedException e) {

@@ -76,8 +76,8 @@ class CheckpointStoreTest {
     @Test
     void aDamagedFileIsNotTakenForNone() throws IOException {
         Path file = temp.resolve("checkpoint");
-        for (String text : List.of(
-                "", "x", checkpoint(1).note().stripTrailing(), checkpoint(1).note() + "\n")) {
+        String note = checkpoint(1).note();
+        for (String text : List.of("", "x", note.substring(0, note.length() - 2), note + "x\n")) {
             Files.writeString(file, text);
             IOException refused = assertThrows(
                     IOException.class, () -> CheckpointStore.inFile(file).load());

@@ -115,8 +115,8 @@ function writesOf({ outcome, entries, first }) {
   const listed = entries.slice(0, SHOWN_ENTRIES_MAX).map((entry, i) =>
     element(
       "li",
-      { value: first + i },
-      `${entry.deleted ? "delete" : "put"} in table \u2018${entry.table}\u2019: `,
+      {},
+      `entry ${first + i}, ${entry.deleted ? "delete" : "put"} in table \u2018${entry.table}\u2019: `,
       element("bdi", { textContent: textOf(entry.key) ?? spaced(entry.key) }),
     ),
   );
@@ -125,7 +125,7 @@ function writesOf({ outcome, entries, first }) {
     "div",
     {},
     `${outcome.checkpoint.origin}, block ${outcome.header.height}, signed ${signedBy(outcome.signed)}`,
-    entries.length === 0 ? element("p", { textContent: "It has only read here." }) : element("ol", {}, ...listed),
+    entries.length === 0 ? element("p", { textContent: "It has only read here." }) : element("ul", {}, ...listed),
     more === 0 ? null : `and ${more.toLocaleString("en")} more, which blockdb-cli check-receipt lists`,
   );
 }

@@ -79,7 +79,7 @@ export class StrictJson {
     for (;;) {
       for (const part of [/[^"\\\u0000-\u001f]*/y, /["\\]/y]) {
         part.lastIndex = this.at;
-        must(part.test(this.text), `a string is broken off, or a line break is in it, at character ${this.at + 1}`);
+        must(part.test(this.text), `a string breaks off, or has a control character, at character ${this.at + 1}`);
         this.at = part.lastIndex;
       }
       if (this.text[this.at - 1] === '"') {

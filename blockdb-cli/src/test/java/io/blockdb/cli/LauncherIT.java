@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -121,8 +122,11 @@ final class LauncherIT {
     @Test
     void startsFromTheClassDataArchiveUntilTheInstallationMoves() throws Exception {
         Path installed = copy(temp.resolve("installed"));
-        Outcome made = run(environment(), installed.resolve("bin/blockdb-cds").toString());
+        Map<String, String> configured = new HashMap<>(environment());
+        configured.put("BLOCKDB_ANCHOR_PATH", temp.resolve("anchor").toString());
+        Outcome made = run(configured, installed.resolve("bin/blockdb-cds").toString());
         assertEquals(0, made.exit, made.err);
+        assertFalse(Files.exists(temp.resolve("anchor")), "the training ignores the user's settings");
 
         assertTrue(loadedFrom(installed).contains("shared objects file"), "used once it is made");
         Path moved = Files.move(installed, temp.resolve("moved"));
@@ -130,6 +134,20 @@ final class LauncherIT {
         Outcome again = run(environment(), moved.resolve("bin/blockdb-cds").toString());
         assertEquals(0, again.exit, again.err);
         assertTrue(loadedFrom(moved).contains("shared objects file"), "used once it is made again");
+    }
+
+    @Test
+    void trainsRequestsAtAPortOfItsOwn() throws Exception {
+        assertFalse(Files.readString(DISTRIBUTION.resolve("bin/blockdb-cds")).contains("://"), "it names no server");
+
+        Outcome outcome = run(
+                environment(),
+                JDK.resolve("bin/java").toString(),
+                "-cp",
+                DISTRIBUTION.resolve("lib") + "/*",
+                RequestTraining.class.getName());
+
+        assertTrue(outcome.err.contains("404"), outcome.err);
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.blockdb.cli.output.Text;
 import io.blockdb.cli.proofs.SigningSource;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
+import io.blockdb.db.DatabaseInUseException;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -30,6 +31,9 @@ import picocli.CommandLine.Parameters;
             "signed checkpoint is stored with it. If the directory holds an earlier backup of this database, only",
             "new data is copied. Private keys are copied only with --with-keys. If a backup is interrupted, run",
             "the command again to continue it.",
+            "",
+            "Another process may write to the database meanwhile. Then the backup has every write that was",
+            "answered before it began, and the newest checkpoint that this process has signed.",
             "",
             "Files that no longer change become hard links if the file system allows it. Links take no space, but",
             "are lost together with the original if the disk fails: back up to another disk to be safe, or use",
@@ -99,8 +103,8 @@ final class BackupCommand extends BaseCommand {
         print(report, format);
         if (!report.recorded()) {
             messages()
-                    .note("the database cannot be written to, so it does not record this backup: 'erase' will not list"
-                            + " it");
+                    .note("the database is in use or cannot be written to, so it does not record this backup: 'erase'"
+                            + " will not list it");
         }
         if (report.erasedKept() > 0) {
             messages()
@@ -120,6 +124,8 @@ final class BackupCommand extends BaseCommand {
     private BackupReport backup() throws IOException {
         try {
             return database().signing(this::backup);
+        } catch (DatabaseInUseException e) {
+            return database().reading(this::backup);
         } catch (FileSystemException e) {
             if (!SigningSource.unwritable(e)) {
                 throw e;

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -100,6 +102,24 @@ final class BackupTest {
         assertEquals("on\n", restored().run("get", "later").done());
         restored().run("put", "more", "1").done();
         assertEquals(ExitCode.DONE, restored().run("verify").exit());
+    }
+
+    @Test
+    void backupBesideAWriterHasItsWritesAndSaysWhatItLacks() throws IOException {
+        try (BlockDb writer = BlockDb.open(cli.directory(), Options.defaults().withCheckpointIntervalMillis(0))) {
+            writer.checkpoint();
+            writer.put("late".getBytes(StandardCharsets.UTF_8), "unsigned".getBytes(StandardCharsets.UTF_8));
+
+            CliHarness.Result result = cli.run("backup", backup.toString());
+
+            assertEquals(0, result.exit(), result.err());
+            assertTrue(result.out().contains("Its checkpoint covers 21 of 22 blocks"), result.out());
+            assertTrue(result.err().contains("'erase' will not list it"), result.err());
+            assertTrue(result.err().contains("only the process that writes to the database can sign"), result.err());
+        }
+        assertEquals(
+                0, restored().run("restore", backup.toString(), "--key", vkey).exit());
+        assertEquals("unsigned\n", restored().run("get", "late").done());
     }
 
     @Test

@@ -741,12 +741,11 @@ public final class BlockDb implements AutoCloseable {
 
     /**
      * Copies the database into a directory, or updates an earlier backup there. The backup has the state of some moment
-     * during the call; other threads may write meanwhile. Everything that is written is read back and checked: every
-     * block, the chain, the digests of the values.
+     * during the call; other threads and processes may write meanwhile. Everything that is written is read back and
+     * checked: every block, the chain, the digests of the values. A read-only database signs and records nothing.
      *
      * @param directory a directory that is empty, does not exist yet, or holds an earlier backup of this database
      * @throws BackupRefusedException if the directory holds anything else; nothing was changed
-     * @throws DatabaseInUseException if this database is open read-only and another process writes to it
      * @throws CorruptionException if the database is damaged, or the copy cannot be read back
      * @throws io.blockdb.ledger.DiskFullException if there is too little space; the next call continues
      * @throws IOException if a file cannot be read or written; the next call continues
@@ -756,10 +755,8 @@ public final class BlockDb implements AutoCloseable {
         if (!options.readOnly()) {
             return copyTo(directory, how, progress);
         }
-        // The lock keeps writers out. What they wrote before must be in the backup, so the database is opened again.
-        FileSystem files = options.environment().fileSystem();
-        try (DataDirectory locked = DataDirectory.open(files, this.directory.root(), true, false);
-                BlockDb present = open(locked.root(), options)) {
+        // What another process has written must be in the backup, but this reader must not move on without a refresh.
+        try (BlockDb present = open(this.directory.root(), options)) {
             return present.copyTo(directory, how, progress);
         }
     }

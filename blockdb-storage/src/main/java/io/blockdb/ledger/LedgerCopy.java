@@ -8,9 +8,10 @@ import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,7 +44,7 @@ public final class LedgerCopy {
     private final boolean link;
     private final long diskReserve;
     private final LongConsumer progress;
-    private final List<File> files = new ArrayList<>();
+    private final SortedMap<Long, File> files = new TreeMap<>();
     private final AbsentValues values = new AbsentValues();
 
     /** How a segment was handled. */
@@ -100,7 +101,7 @@ public final class LedgerCopy {
 
     /**
      * Runs the copy. When this returns, the segments and their names are durable, and the record of a clean close has
-     * the end of the copy.
+     * the end of the copy. A further call from that end extends the copy, and its result covers all calls.
      *
      * @param from the target already has everything before this point, verified; the genesis point if it has nothing
      * @param through the point up to which to copy, synced in the source
@@ -129,7 +130,7 @@ public final class LedgerCopy {
         }
         fileSystem.syncDirectory(target);
         HeadFormat.write(fileSystem, target, through);
-        return new Result(List.copyOf(files), values.unexplained(), values.erasedNotGone());
+        return new Result(List.copyOf(files.values()), values.unexplained(), values.erasedNotGone());
     }
 
     /** The point in a ledger directory's record of a clean close, or genesis if there is no record. */
@@ -153,7 +154,9 @@ public final class LedgerCopy {
     }
 
     private void done(long number, long size, How how) {
-        files.add(new File(Segment.displayName(number), size, how));
+        if (how != How.KEPT || !files.containsKey(number)) {
+            files.put(number, new File(Segment.displayName(number), size, how));
+        }
     }
 
     /**

@@ -15,7 +15,6 @@ import io.blockdb.db.format.BackupFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.KnownBackups;
-import io.blockdb.db.index.LiveTables;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.DivergedException;
@@ -39,12 +38,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies an open database, which others may write to meanwhile, into another directory: the ledger, the index, the
- * newest checkpoint, and on request the private keys. The copy ends with a synced block; later blocks are not part of
- * it.
+ * newest checkpoint, and on request the private keys. The writer may be another process. The copy ends with a whole
+ * block; later blocks are not part of it.
  *
  * <ol>
- * <li>Pin the current SSTables, so that none is deleted. Then get a checkpoint; the copy ends with the newest block
- *   that it covers. The pinned index never goes beyond that.
+ * <li>Pin the current SSTables ({@link PinnedIndex}). Then sign a checkpoint; the copy ends with the newest block that
+ *   it covers. If none can be signed, the copy ends with the newest block. The pinned index never goes beyond the end.
  * <li>Copy the ledger ({@link LedgerCopy}), then the SSTables and a manifest for them, then the checkpoint.
  * <li>Write {@code BACKUP} ({@link BackupFormat}). This completes the backup. Until then the directory is still the
  *   previous backup, or an unfinished one.
@@ -163,10 +162,9 @@ public final class Backup {
         BackupFormat.@Nullable Content before = fileSystem.exists(target.root().resolve(BackupFormat.FILE_NAME))
                 ? BackupFormat.read(fileSystem, target.root(), BackupFormat.FILE_NAME)
                 : null;
-        LiveTables tables = hold();
-        try {
+        try (PinnedIndex index = PinnedIndex.of(fileSystem, source.root(), open, options.readOnly())) {
             Checkpoint noted = checkpoint(current, newest);
-            Version version = tables.version();
+            Version version = index.version();
             LedgerPoint wanted = through(noted, version);
             if (before != null && before.head().blocks() > wanted.blocks()) {
                 throw new BackupRefusedException(target.root() + " contains "
@@ -182,9 +180,12 @@ public final class Backup {
             List<BackupFormat.File> files = new ArrayList<>();
             LedgerPoint through =
                     copyLedger(target, ledgerId, before == null ? Ledger.GENESIS : before.head(), wanted, files);
-            files.addAll(copyIndex(target, version));
+            files.addAll(copyIndex(target, index));
             boolean keys = copyKeys(target) || (before != null && before.keys());
             long covered = writeCheckpoint(target, noted, through);
+            if (options.readOnly() && covered < through.blocks() && notSigned.isEmpty()) {
+                notSigned = "only the process that writes to the database can sign";
+            }
             long time = options.environment().clock().micros();
             finish(
                     target,
@@ -211,8 +212,6 @@ public final class Backup {
                     record(target, time, through));
         } catch (DivergedException e) {
             throw new BackupRefusedException(e.getMessage() + "; choose another directory", e);
-        } finally {
-            tables.release();
         }
     }
 
@@ -252,19 +251,10 @@ public final class Backup {
                 ledgerId, through, options.environment().clock().micros(), checkpoint, keys, List.of());
     }
 
-    private LiveTables hold() {
-        for (; ; ) {
-            LiveTables tables = open.index().state().tables();
-            if (tables.acquire()) {
-                return tables;
-            }
-        }
-    }
-
-    /** The end of the copy: the end of the checkpoint, unless the index goes further or there is no checkpoint. */
+    /** The end of the copy: the end of the checkpoint, unless the index goes further or none was signed now. */
     private LedgerPoint through(@Nullable Checkpoint noted, Version version) throws IOException {
         LedgerPoint reached = version.reached();
-        if (!options.readOnly()) {
+        if (!options.readOnly() && notSigned.isEmpty()) {
             if (noted != null && noted.treeSize() > 0 && (reached == null || noted.treeSize() >= reached.blocks())) {
                 return open.ledger().pointAt(noted.treeSize());
             }
@@ -284,19 +274,19 @@ public final class Backup {
             LedgerPoint through,
             List<BackupFormat.File> files)
             throws IOException {
+        LedgerCopy ledgerCopy = new LedgerCopy(
+                fileSystem,
+                source.ledger(),
+                target.ledger(),
+                ledgerId,
+                how.link(),
+                options.diskReserve(),
+                bytes -> progress.done(bytesDone += bytes, bytesTotal));
+        LedgerPoint start = from;
         for (LedgerPoint point = through; ; ) {
             // Record the backup first, so that anyone who erases a value meanwhile learns about it.
             record(target, options.environment().clock().micros(), point);
-            LedgerCopy.Result copy = new LedgerCopy(
-                            fileSystem,
-                            source.ledger(),
-                            target.ledger(),
-                            ledgerId,
-                            how.link(),
-                            options.diskReserve(),
-                            bytes -> progress.done(bytesDone += bytes, bytesTotal))
-                    .run(from, point);
-            LedgerPoint head = syncedHead();
+            LedgerCopy.Result copy = ledgerCopy.run(start, point);
             if (copy.unexplained().isEmpty()) {
                 erasedKept = copy.erasedKept();
                 for (LedgerCopy.File file : copy.files()) {
@@ -305,6 +295,7 @@ public final class Backup {
                 }
                 return point;
             }
+            LedgerPoint head = syncedHead();
             if (head.blocks() <= point.blocks()) {
                 throw new CorruptionException(
                         "ledger/",
@@ -312,17 +303,21 @@ public final class Backup {
                         0,
                         "the values of sequences " + copy.unexplained() + " are missing, but no entry erases them");
             }
+            // Copy only the new blocks. The old ones would bring more erasures, as long as the writer goes on.
+            start = point;
             point = head;
         }
     }
 
+    /** The newest block. A writer in this process syncs it; one in another process may have added to the ledger. */
     private LedgerPoint syncedHead() throws IOException {
-        LedgerPoint head = open.ledger().head();
+        Ledger ledger = open.ledger();
+        LedgerPoint head = options.readOnly() ? ledger.refresh(ledger.head()) : ledger.head();
         if (head == null) {
             throw new NoDatabaseException(
                     "the database at " + source.root() + " has no block yet, so there is nothing to back up");
         }
-        open.ledger().sync();
+        ledger.sync();
         return head;
     }
 
@@ -341,19 +336,12 @@ public final class Backup {
      * Copies the SSTables of a version and writes a manifest for them. Files that they replace are deleted when the
      * backup is complete.
      */
-    private List<BackupFormat.File> copyIndex(DataDirectory target, Version version) throws IOException {
+    private List<BackupFormat.File> copyIndex(DataDirectory target, PinnedIndex index) throws IOException {
+        Version version = index.version();
         List<BackupFormat.File> files = new ArrayList<>();
         for (SstableInfo info : version.files()) {
-            Path from = SstableFormat.path(source.root(), info.fileNumber());
             Path to = SstableFormat.path(target.root(), info.fileNumber());
-            if (how.link() && copies.link(from, to)) {
-                count(LedgerCopy.How.LINKED, info.fileSize());
-            } else if (copies.same(from, to)) {
-                count(LedgerCopy.How.KEPT, info.fileSize());
-            } else {
-                copies.copy(from, to, false);
-                count(LedgerCopy.How.COPIED, info.fileSize());
-            }
+            count(index.copy(info.fileNumber(), to, how.link()), info.fileSize());
             files.add(new BackupFormat.File(target.root().relativize(to).toString(), info.fileSize()));
             progress.done(bytesDone += info.fileSize(), bytesTotal);
         }

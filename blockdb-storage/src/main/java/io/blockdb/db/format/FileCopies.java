@@ -39,9 +39,15 @@ public final class FileCopies {
 
     /** Copies a file, replacing an existing one. */
     public void copy(Path from, Path to, boolean secret) throws IOException {
+        try (ReadableFile in = fileSystem.openForReading(from)) {
+            copy(in, to, secret);
+        }
+    }
+
+    /** Copies an open file, replacing an existing one. */
+    public void copy(ReadableFile in, Path to, boolean secret) throws IOException {
         Path temporary = temporary(to);
-        try (ReadableFile in = fileSystem.openForReading(from);
-                WritableFile out = secret ? fileSystem.createPrivate(temporary) : fileSystem.create(temporary)) {
+        try (WritableFile out = secret ? fileSystem.createPrivate(temporary) : fileSystem.create(temporary)) {
             byte[] bytes = new byte[CHUNK];
             long at = 0;
             for (int length; (length = in.read(at, bytes, 0, bytes.length)) > 0; at += length) {
@@ -62,13 +68,12 @@ public final class FileCopies {
         fileSystem.rename(temporary, to);
     }
 
-    /** Whether both files exist and have the same content. */
-    public boolean same(Path one, Path other) throws IOException {
-        if (!fileSystem.exists(other) || fileSystem.size(one) != fileSystem.size(other)) {
+    /** Whether a file exists and has the same content as an open one. */
+    public boolean same(ReadableFile left, Path other) throws IOException {
+        if (!fileSystem.exists(other) || left.size() != fileSystem.size(other)) {
             return false;
         }
-        try (ReadableFile left = fileSystem.openForReading(one);
-                ReadableFile right = fileSystem.openForReading(other)) {
+        try (ReadableFile right = fileSystem.openForReading(other)) {
             byte[] expected = new byte[CHUNK];
             byte[] found = new byte[CHUNK];
             long at = 0;

@@ -3,13 +3,18 @@
 #   export CLUSTER_SECRET=$(openssl rand -hex 32)     the same at each start
 #   podman-compose -f deploy/compose.yaml up -d       or: docker compose -f deploy/compose.yaml up -d
 #
-# The ports are open to this machine only, because authentication is off.
+# The ports are open to this machine only, because authentication is off. This writes a backup to the volume node1-backups:
+#
+#   blockdb-cli --url http://127.0.0.1:8081 backup nightly
 
 name: blockdb
 
 x-member: &member
-  image: ${BLOCKDB_IMAGE:-localhost/blockdb:0.1.0}
-  restart: on-failure
+  image: ${BLOCKDB_IMAGE:-blockdb:0.1.0}
+  # After a reboot too. Podman needs for that: systemctl enable podman-restart
+  restart: always
+  # The server takes half of it for the heap.
+  mem_limit: 2g
   stop_grace_period: 2m
 
 x-environment: &environment
@@ -22,21 +27,24 @@ services:
     hostname: node1
     environment: { <<: *environment, BLOCKDB_CLUSTER_ID: node1 }
     ports: ["127.0.0.1:8081:8080"]
-    volumes: ["node1:/var/lib/blockdb"]
+    volumes: ["node1:/var/lib/blockdb", "node1-backups:/var/backups/blockdb"]
   node2:
     <<: *member
     hostname: node2
     environment: { <<: *environment, BLOCKDB_CLUSTER_ID: node2 }
     ports: ["127.0.0.1:8082:8080"]
-    volumes: ["node2:/var/lib/blockdb"]
+    volumes: ["node2:/var/lib/blockdb", "node2-backups:/var/backups/blockdb"]
   node3:
     <<: *member
     hostname: node3
     environment: { <<: *environment, BLOCKDB_CLUSTER_ID: node3 }
     ports: ["127.0.0.1:8083:8080"]
-    volumes: ["node3:/var/lib/blockdb"]
+    volumes: ["node3:/var/lib/blockdb", "node3-backups:/var/backups/blockdb"]
 
 volumes:
   node1:
+  node1-backups:
   node2:
+  node2-backups:
   node3:
+  node3-backups:

@@ -3,6 +3,13 @@
 #   kubectl create secret generic blockdb --from-literal=cluster-secret="$(openssl rand -hex 32)"
 #   kubectl apply -f deploy/kubernetes/blockdb.yaml
 #
+# This writes a backup to the volume backups of the first member:
+#
+#   kubectl exec blockdb-0 -- blockdb-cli --url http://127.0.0.1:8080 backup nightly
+#
+# Kubernetes adds no volume to a StatefulSet that exists. If yours has none for backups, run this before you apply the file.
+# It keeps the pods and their data: kubectl delete statefulset blockdb --cascade=orphan
+#
 # Authentication is off. The network policy lets only pods with the label blockdb-client: "true" reach the port for clients.
 # Not every network of Kubernetes enforces such policies.
 ---
@@ -100,12 +107,18 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/blockdb }
+            - { name: backups, mountPath: /var/backups/blockdb }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - name: tmp
           emptyDir: {}
   volumeClaimTemplates:
     - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 10Gi }
+    - metadata: { name: backups }
       spec:
         accessModes: [ReadWriteOnce]
         resources:

@@ -1,0 +1,79 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.server.config.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the files in {@code deploy} fit each other, as far as that needs no container engine. */
+final class DeploymentsTest {
+    private static List<String> all(String file, String pattern) throws IOException {
+        List<String> found = Pattern.compile(pattern, Pattern.MULTILINE)
+                .matcher(Files.readString(Path.of("../deploy", file)))
+                .results()
+                .map(match -> match.group(1))
+                .toList();
+        assertFalse(found.isEmpty(), file + " has no " + pattern);
+        return found;
+    }
+
+    private static String first(String file, String pattern) throws IOException {
+        return all(file, pattern).get(0);
+    }
+
+    private static void assertCanBackUp(String data, String backups) throws Exception {
+        ServerConfig config = ServerConfig.of(Map.of("database.data_dir", data, "database.backup_dir", backups));
+        assertEquals(Path.of(backups), config.database().backupDir());
+        assertFalse(Path.of(backups).startsWith(data), "a backup is refused inside the data directory");
+    }
+
+    @Test
+    void theServiceHasADirectoryForBackups() throws Exception {
+        String unit = "systemd/blockdb.service";
+        String backups = first(unit, "backup_dir = \"(/.*?)\"");
+
+        assertCanBackUp(first(unit, "data_dir = \"(/.*?)\""), backups);
+        assertEquals(backups, first(unit, "install -d -o blockdb .* (\\S+)$"));
+        assertEquals(backups, first("debian/postinst", "install -d -o blockdb .* (\\S+)$"));
+    }
+
+    @Test
+    void everyContainerKeepsDataAndBackupsInVolumes() throws Exception {
+        String data = first("image/Containerfile", "BLOCKDB_DATA_DIR=(\\S+)");
+        String backups = first("image/Containerfile", "BLOCKDB_DATABASE_BACKUP_DIR=(\\S+)");
+
+        assertCanBackUp(data, backups);
+        assertEquals(List.of(data, backups), all("image/Containerfile", "^VOLUME (\\S+)"));
+        assertEquals(List.of(data, backups, "/tmp"), all("kubernetes/blockdb.yaml", "mountPath: (\\S+)"));
+        for (String member : all("compose.yaml", "hostname: (\\S+)")) {
+            assertEquals(List.of(data, backups), all("compose.yaml", "\"" + member + "[a-z-]*:(/.*?)\""));
+        }
+    }
+
+    @Test
+    void composeAndKubernetesNameTheImageThatIsBuilt() throws Exception {
+        String version = new CliHarness(Path.of("unused")).run("--version").done();
+        String image = first("compose.yaml", "BLOCKDB_IMAGE:-(.*)}");
+
+        assertEquals(image, first("kubernetes/blockdb.yaml", "image: (\\S+)"));
+        assertEquals(first("image/build", "^name=\\$\\{1:-(.*):"), image.split(":", -1)[0]);
+        assertTrue(version.contains(image.split(":", -1)[1]), version);
+    }
+
+    @Test
+    void composeLimitsMemoryAndReturnsAfterAReboot() throws Exception {
+        assertEquals("always", first("compose.yaml", "^  restart: (\\S+)"));
+        assertEquals("2g", first("compose.yaml", "^  mem_limit: (\\S+)"));
+        assertEquals(
+                all("compose.yaml", "hostname: (\\S+)").size(),
+                all("compose.yaml", "<<: (\\*member)").size());
+    }
+}

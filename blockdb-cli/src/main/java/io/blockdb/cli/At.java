@@ -28,7 +28,7 @@ public record At(boolean isTime, long moment, @Nullable String cut) {
                 return new At(isTime, isTime ? TimeText.parse(text) : Long.parseLong(text), null);
             } catch (NumberFormatException e) {
                 throw new TypeConversionException(
-                        "'" + text + "' is neither the height of a block nor a time such as 2026-12-31T23:59:59Z");
+                        "'" + text + "' is neither the height of a block nor a time such as 2026-06-30T23:59:59Z");
             } catch (IllegalArgumentException e) {
                 throw new TypeConversionException(e.getMessage());
             }

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli find invoices --where 'customer.id = 17 and total >= 1000'",
             "  blockdb-cli find invoices --where 'city = \"Basel\"' --order date:desc --limit 20",
-            "  blockdb-cli find invoices --where 'paid = false' --count --at 2026-12-31T23:59:59Z"
+            "  blockdb-cli find invoices --where 'paid = false' --count --at 2026-06-30T23:59:59Z"
         })
 final class FindCommand extends BaseCommand {
     private static final long TERMINAL_LIMIT = 1000;
@@ -66,7 +66,7 @@ final class FindCommand extends BaseCommand {
             names = "--at",
             paramLabel = "HEIGHT",
             converter = At.Text.class,
-            description = "As of the block of this height, or of a time such as 2026-12-31T23:59:59Z.")
+            description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
     private @Nullable At at;
 
     @Option(

@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli get photo --raw > photo.jpg",
             "  blockdb-cli get YmluYXJ5 --base64",
             "  blockdb-cli get greeting --at 12          as it was when block 12 was the newest",
-            "  blockdb-cli get greeting --at 2026-12-31T23:59:59Z",
+            "  blockdb-cli get greeting --at 2026-06-30T23:59:59Z",
             "  blockdb-cli get greeting --output json    with its position in the ledger",
             "  blockdb-cli get greeting --receipt FILE   with a receipt that proves it to others",
             "  blockdb-cli get greeting --verified       only if it is proved, and the history is unchanged",
@@ -76,7 +76,7 @@ final class GetCommand extends BaseCommand {
             names = "--at",
             paramLabel = "HEIGHT",
             converter = At.Text.class,
-            description = "As of the block of this height, or of a time such as 2026-12-31T23:59:59Z.")
+            description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
     private @Nullable At at;
 
     @Option(names = "--raw", description = "Print only the bytes of the value, without a newline, like --output raw.")

@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli scan --reverse --limit 10",
             "  blockdb-cli scan --prefix user/ --count",
             "  blockdb-cli scan --table sessions --at 100",
-            "  blockdb-cli scan --table sessions --at 2026-12-31T23:59:59Z"
+            "  blockdb-cli scan --table sessions --at 2026-06-30T23:59:59Z"
         })
 final class ScanCommand extends BaseCommand {
     private static final long TERMINAL_LIMIT = 1000;
@@ -77,7 +77,7 @@ final class ScanCommand extends BaseCommand {
             names = "--at",
             paramLabel = "HEIGHT",
             converter = At.Text.class,
-            description = "As of the block of this height, or of a time such as 2026-12-31T23:59:59Z.")
+            description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
     private @Nullable At at;
 
     @Override

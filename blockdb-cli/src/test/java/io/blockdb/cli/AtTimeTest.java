@@ -58,7 +58,7 @@ final class AtTimeTest {
                 .failed(
                         2,
                         "Error: invalid value for option '--at': 'noon' is neither the height of a block nor a time"
-                                + " such as 2026-12-31T23:59:59Z; see 'blockdb-cli get --help'");
+                                + " such as 2026-06-30T23:59:59Z; see 'blockdb-cli get --help'");
         String early = cli.run("get", "k", "--at", "1999-12-31T23:59:59Z").err();
         assertTrue(
                 early.startsWith(

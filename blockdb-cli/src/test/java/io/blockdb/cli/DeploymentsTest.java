@@ -2,7 +2,6 @@ package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
@@ -60,12 +59,11 @@ final class DeploymentsTest {
 
     @Test
     void composeAndKubernetesNameTheImageThatIsBuilt() throws Exception {
-        String version = new CliHarness(Path.of("unused")).run("--version").done();
+        String version = first("../pom.xml", "<version>(.*)</version>");
         String image = first("compose.yaml", "BLOCKDB_IMAGE:-(.*)}");
 
         assertEquals(image, first("kubernetes/blockdb.yaml", "image: (\\S+)"));
-        assertEquals(first("image/build", "^name=\\$\\{1:-(.*):"), image.split(":", -1)[0]);
-        assertTrue(version.contains(image.split(":", -1)[1]), version);
+        assertEquals(first("image/build", "^name=\\$\\{1:-(.*)}").replace("$version", version), image);
     }
 
     @Test

@@ -1,14 +1,42 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 final class DocumentsTest {
     @Test
     void everyLinkLeadsSomewhere() throws Exception {
         assertEquals(List.of(), MarkdownLinks.broken(Path.of("..").toRealPath()));
+    }
+
+    /** The database refuses to show a state in the future. */
+    @Test
+    void examplesReadStatesOfThePast() throws Exception {
+        StringBuilder text = new StringBuilder();
+        for (String page : Example.pages()) {
+            text.append(Files.readString(Path.of("..", page)));
+        }
+        for (String command : List.of("get", "scan", "find", "export", "receipt")) {
+            text.append(new CliHarness(Path.of("unused")).run("help", command).done());
+        }
+
+        List<LocalDate> days = Pattern.compile("(?:--at|\\bat=|time such as)[\\s\\\\]*(\\d{4}-\\d\\d-\\d\\d)")
+                .matcher(text)
+                .results()
+                .map(match -> LocalDate.parse(match.group(1)))
+                .toList();
+
+        assertFalse(days.isEmpty());
+        LocalDate today = LocalDate.now(ZoneOffset.UTC);
+        assertEquals(
+                List.of(), days.stream().filter(day -> !day.isBefore(today)).toList());
     }
 }

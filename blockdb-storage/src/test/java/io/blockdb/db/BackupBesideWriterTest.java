@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.io.MemoryFileSystem;
-import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -226,9 +226,10 @@ class BackupBesideWriterTest {
     }
 
     @Test
+    @Tag("full")
     void everyBackupBesideABusyWriterIsWhole() throws IOException {
         CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> unchecked(() -> {
-            for (int round = 0; round < Sample.size(20, 60); round++) {
+            for (int round = 0; round < 60; round++) {
                 write(3);
                 erase(round * 3 + random.nextInt(3));
                 flush();
@@ -238,7 +239,7 @@ class BackupBesideWriterTest {
         List<BackupReport> reports = new ArrayList<>();
         do {
             reports.add(backup(Path.of("/mnt/" + reports.size()), QUIET));
-        } while (!writing.isDone() && reports.size() < Sample.size(5, 40));
+        } while (!writing.isDone() && reports.size() < 20);
         writing.join();
 
         for (int i = 0; i < reports.size(); i++) {

@@ -1,0 +1,93 @@
+package io.blockdb.cli;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A block of a document that a test runs. {@link JavaExamplesTest} runs those in {@code java}, and {@link
+ * ShellExamplesIT} those in {@code sh} and {@code console}. A comment in the line before a block changes that:
+ *
+ * <ul>
+ *   <li>{@code <!-- not run: REASON -->} leaves it out.
+ *   <li>{@code <!-- given CODE -->} runs code first that the text takes for granted. It may have several lines.
+ *   <li>The marks in {@link #OF_OTHER_TESTS} give it to another test.
+ * </ul>
+ *
+ * @param place the page and the line, for messages
+ */
+record Example(String place, String language, String given, String text) {
+    private static final Path ROOT = Path.of("..");
+
+    private static final Pattern BLOCK =
+            Pattern.compile("(?ms)(?:^<!-- ((?:(?!-->).)*?)\\s*-->\n)?^```(\\w*)\n(.*?)^```$");
+
+    /** {@link ReadmeIT}, {@link VerifyByHandIT} and {@code HttpGuideTest} of the server run these. */
+    private static final Set<String> OF_OTHER_TESTS =
+            Set.of("first screen", "walk-through", "example", "by-hand", "start", "run", "follow");
+
+    /** Their examples need several machines, or files of the reader. */
+    private static final Set<String> PAGES_NOT_RUN = Set.of("docs/cluster.md", "docs/shards.md", "docs/import.md");
+
+    /** The pages of the manual, relative to the root of the project. */
+    static List<String> pages() throws IOException {
+        try (Stream<Path> docs = Files.list(ROOT.resolve("docs"))) {
+            return Stream.concat(
+                            Stream.of("README.md", "SECURITY.md"),
+                            docs.map(file -> "docs/" + file.getFileName()).sorted())
+                    .filter(page -> page.endsWith(".md") && !PAGES_NOT_RUN.contains(page))
+                    .toList();
+        }
+    }
+
+    /** The pages that have examples in one of some languages. */
+    static List<String> pagesWith(String... languages) throws IOException {
+        List<String> pages = new ArrayList<>();
+        for (String page : pages()) {
+            if (!of(page, languages).isEmpty()) {
+                pages.add(page);
+            }
+        }
+        return pages;
+    }
+
+    /** The examples of a page in some languages, in their order. */
+    static List<Example> of(String page, String... languages) throws IOException {
+        String markdown = Files.readString(ROOT.resolve(page));
+        List<Example> examples = new ArrayList<>();
+        for (Matcher block = BLOCK.matcher(markdown); block.find(); ) {
+            String mark = Objects.requireNonNullElse(block.group(1), "");
+            // A build cannot run inside the build.
+            boolean builds = block.group(3).startsWith("mvn ");
+            boolean leftOut = builds || mark.matches("not run: .+") || OF_OTHER_TESTS.contains(mark);
+            if (List.of(languages).contains(block.group(2)) && !leftOut) {
+                String place = page + ":"
+                        + markdown.substring(0, block.start(3)).lines().count();
+                if (!mark.isEmpty() && !mark.startsWith("given")) {
+                    throw new AssertionError(place + ": expected 'given' or 'not run: REASON', found '" + mark + "'");
+                }
+                examples.add(new Example(place, block.group(2), mark.replaceFirst("given", ""), block.group(3)));
+            }
+        }
+        return examples;
+    }
+
+    /** Moves code to the test's own HTTP port. Fails if it names any other server. */
+    String atPort(String code, int port) {
+        String moved = code.replaceAll("\\b8080\\b", Integer.toString(port));
+        String own = "(http://)?(127\\.0\\.0\\.1|localhost):" + port;
+        if (Pattern.compile("://|localhost|\\b127\\.")
+                .matcher(moved.replaceAll(own, ""))
+                .find()) {
+            throw new AssertionError(place + " names another server than 127.0.0.1:8080; mark it 'not run: REASON'");
+        }
+        return moved;
+    }
+}

@@ -1,0 +1,117 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertAll;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.blockdb.client.BlockDbClient;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.testing.Ports;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Compiles and runs the Java {@linkplain Example examples} of each page, in this process. An example is a whole program,
+ * or statements that use a {@code db} or a {@code client}. The examples of a page share both.
+ */
+@Timeout(120)
+final class JavaExamplesTest {
+    private static final Pattern PROGRAM = Pattern.compile("public class (\\w+)");
+    private static final String STATEMENTS = """
+            import io.blockdb.%s.*;
+            import io.blockdb.base.TableName;
+            import java.nio.file.*;
+            import java.time.*;
+
+            public class Statements {
+                public static io.blockdb.db.BlockDb db;
+                public static io.blockdb.client.BlockDbClient client;
+
+                public static void main(String[] args) throws Exception {
+                    %s
+                    %s
+                }
+            }
+            """;
+
+    @TempDir
+    private Path temp;
+
+    static List<String> pages() throws IOException {
+        return Example.pagesWith("java");
+    }
+
+    @ParameterizedTest
+    @MethodSource("pages")
+    void everyExampleRuns(String page) throws Exception {
+        runPage(page, Map.of("server.port", "0"));
+    }
+
+    @Test
+    @Tag("full")
+    void examplesOfTheClientRunWithShards() throws Exception {
+        runPage("docs/client.md", Map.of("server.port", "" + Ports.reserveForMember(), "cluster.shards", "2"));
+    }
+
+    private void runPage(String page, Map<String, String> ofServer) throws Exception {
+        Map<String, String> settings = new HashMap<>(ofServer);
+        settings.put("database.data_dir", temp.resolve("served").toString());
+        try (BlockDb db = BlockDb.open(temp.resolve("embedded"), Options.defaults());
+                Server server = Server.start(ServerConfig.of(settings));
+                BlockDbClient client = BlockDbClient.builder("http://127.0.0.1:" + server.port())
+                        .build()) {
+            assertAll(Example.of(page, "java").stream()
+                    .map(example ->
+                            () -> assertDoesNotThrow(() -> run(example, db, client, server.port()), example.place())));
+        }
+    }
+
+    private void run(Example example, BlockDb db, BlockDbClient client, int port) throws Exception {
+        Matcher program = PROGRAM.matcher(example.text());
+        boolean whole = program.find();
+        String name = whole ? program.group(1) : "Statements";
+        String face = example.text().contains("client.") ? "client" : "db";
+        String source = whole ? example.text() : STATEMENTS.formatted(face, example.given(), example.text());
+        Path classes = compile(name, example.atPort(source, port).replace("Path.of(\"", "Path.of(\"" + temp + "/"));
+        try (URLClassLoader loader = new URLClassLoader(
+                new URL[] {classes.toUri().toURL()}, getClass().getClassLoader())) {
+            Class<?> type = loader.loadClass(name);
+            if (!whole) {
+                type.getField("db").set(null, db);
+                type.getField("client").set(null, client);
+            }
+            type.getMethod("main", String[].class).invoke(null, (Object) new String[0]);
+        }
+    }
+
+    /** Returns the directory with the class. */
+    private Path compile(String name, String source) throws IOException {
+        Path directory = Files.createTempDirectory(temp, "example");
+        Path file = Files.writeString(directory.resolve(name + ".java"), source);
+        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        int exit = ToolProvider.getSystemJavaCompiler()
+                .run(null, said, said, "-proc:none", "-encoding", "UTF-8", file.toString());
+        assertEquals(0, exit, () -> said.toString(StandardCharsets.UTF_8));
+        return directory;
+    }
+}

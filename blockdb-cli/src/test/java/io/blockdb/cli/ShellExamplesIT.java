@@ -1,0 +1,125 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.blockdb.testing.Ports;
+import io.blockdb.testing.Program;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Runs the shell {@linkplain Example examples} of each page in one bash, in an empty directory, with the packaged
+ * programs. Every command must succeed, and a {@code console} block must show the real output.
+ */
+@Tag("full")
+final class ShellExamplesIT {
+    private static final String NEXT = "=== next example\n";
+
+    /** A line after the prompt, with its here-document. */
+    private static final Pattern COMMAND = Pattern.compile("(?m)^\\$ (.*<< 'END'\n(?s:.*?)^END\n|.*\n)");
+
+    /** A server runs in the background until the page ends. Redis clients find its port, and HTTP errors count. */
+    private static final String PRELUDE = """
+            set -eEo pipefail
+            exec 2>&1
+            trap 'echo "failed: $BASH_COMMAND"' ERR
+            mkdir target
+            blockdb-server() {
+                mkfifo .started
+                "$(type -P blockdb-server)" "$@" > .started 2> .errors &
+                trap "kill $! && wait" EXIT
+                grep -q 'BlockDB server listening' .started || { cat .errors; false; }
+            }
+            curl() { command curl --fail-with-body "$@"; }
+            redis-cli() { command redis-cli --no-raw -p 6379 "$@"; }
+            redis-benchmark() { command redis-benchmark -n 200 -p 6379 "$@"; }
+            export BLOCKDB_SERVER_PORT=8080 BLOCKDB_COLOR=never COLUMNS=200
+            """;
+
+    @TempDir
+    private Path temp;
+
+    static List<String> pages() throws IOException {
+        return Example.pagesWith("sh", "console");
+    }
+
+    @ParameterizedTest
+    @MethodSource("pages")
+    void everyExampleRuns(String page) throws Exception {
+        List<Example> examples = Example.of(page, "sh", "console");
+        int port = Ports.reserve();
+        StringBuilder script = new StringBuilder(examples.get(0).atPort(PRELUDE, port));
+        for (Example example : examples) {
+            requirePrograms(example.text());
+            String code = "{ :\n" + example.given() + "\n} > /dev/null\nprintf '" + NEXT + "'\n" + commands(example);
+            script.append(example.atPort(code, port));
+        }
+
+        Launched.Outcome outcome = run(script.toString().replaceAll("\\b6379\\b", Integer.toString(Ports.reserve())));
+
+        String[] printed = outcome.out().split(NEXT, -1);
+        assertEquals(
+                0, outcome.exit(), examples.get(Math.max(0, printed.length - 2)).place() + "\n" + outcome.out());
+        for (int i = 0; i < examples.size(); i++) {
+            Example example = examples.get(i);
+            if (example.language().equals("console")) {
+                assertLinesMatch(shown(example), printed[i + 1].lines().toList(), example.place());
+            }
+        }
+    }
+
+    private static void requirePrograms(String text) throws Exception {
+        if (text.contains("curl ")) {
+            Program.CURL.require();
+        }
+        if (text.contains("redis-cli ")) {
+            Program.REDIS_SERVER.require(); // its package brings the clients
+        }
+        assumeTrue(
+                !text.contains("sqlite3 ") || Files.isExecutable(Path.of("/usr/bin/sqlite3")),
+                "sqlite3 is not installed");
+    }
+
+    /** A {@code console} block shows the output on a terminal. */
+    private static String commands(Example example) {
+        if (example.language().equals("sh")) {
+            return example.text();
+        }
+        StringBuilder commands = new StringBuilder("export BLOCKDB_JAVA_OPTS=-Dblockdb.terminals=12\n");
+        for (Matcher command = COMMAND.matcher(example.text()); command.find(); ) {
+            commands.append(command.group(1));
+        }
+        return commands + "unset BLOCKDB_JAVA_OPTS\n";
+    }
+
+    /** The output that a block shows, as patterns. An ellipsis stands for any text, and alone for any lines. */
+    private static List<String> shown(Example example) {
+        List<String> patterns = new ArrayList<>();
+        for (String line :
+                COMMAND.matcher(example.text()).replaceAll("").lines().toList()) {
+            patterns.add(line.strip().equals("…") ? ">> any lines >>" : "\\Q" + line.replace("…", "\\E.*\\Q") + "\\E");
+        }
+        return patterns;
+    }
+
+    private Launched.Outcome run(String script) throws Exception {
+        Path file = Files.writeString(temp.resolve("examples.sh"), script);
+        // If the script hangs, timeout also ends the server that it has started.
+        ProcessBuilder builder =
+                Launched.prepare("timeout", "110", "bash", file.toString()).directory(temp.toFile());
+        builder.environment()
+                .merge("PATH", Path.of(Launched.CLI).getParent().toString(), (old, bin) -> bin + ":" + old);
+        return Launched.run(builder);
+    }
+}

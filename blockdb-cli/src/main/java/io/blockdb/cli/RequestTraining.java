@@ -14,7 +14,6 @@ import java.net.Socket;
  * goes to a port that this process opens itself, because any other port may belong to somebody else.
  */
 final class RequestTraining {
-    private static final String ADDRESS = "127.0.0.1";
     private static final String NOT_FOUND =
             "HTTP/1.1 404 Not Found\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n{}";
 
@@ -22,11 +21,12 @@ final class RequestTraining {
 
     /** Runs the command and ends the process. */
     public static void main(String[] args) throws IOException {
-        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName(ADDRESS))) {
+        InetAddress loopback = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});
+        try (ServerSocket listener = new ServerSocket(0, 1, loopback)) {
             Thread answerer = new Thread(() -> answer(listener));
             answerer.setDaemon(true);
             answerer.start();
-            Main.main(new String[] {"--url", "http://" + ADDRESS + ":" + listener.getLocalPort(), "get", "key"});
+            Main.main(new String[] {"--url", "http://127.0.0.1:" + listener.getLocalPort(), "get", "key"});
         }
     }
 

@@ -1,7 +1,6 @@
 package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockdb.testing.Program;
 import java.nio.file.Files;
@@ -22,7 +21,7 @@ final class DebianPackageIT {
 
     @BeforeAll
     static void buildAndUnpack() throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/dpkg-deb")), "dpkg-deb is not installed");
+        Program.DPKG_DEB.require();
         root = temp.resolve("root");
         run("sh \"${CLI%/bin/*}/deploy/debian/build\" && dpkg-deb --extract target/*.deb root");
     }
@@ -35,7 +34,7 @@ final class DebianPackageIT {
 
     @Test
     void lintianFindsNothing() throws Exception {
-        assumeTrue(Files.isExecutable(Path.of("/usr/bin/lintian")), "lintian is not installed");
+        Program.LINTIAN.require();
         run("lintian --fail-on error,warning target/*.deb");
     }
 

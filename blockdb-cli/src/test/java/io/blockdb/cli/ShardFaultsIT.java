@@ -377,8 +377,11 @@ final class ShardFaultsIT {
         ids.addAll(transfers.ids());
         Collections.shuffle(ids, random);
         List<VerifierKey> keys = new ArrayList<>();
-        for (String line :
-                Launched.cli("--url", members.get(0).url(), "key").out().lines().toList()) {
+        for (String line : Launched.cli("--url", members.get(0).url(), "key")
+                .out()
+                .lines()
+                .filter(each -> !each.isEmpty())
+                .toList()) {
             keys.add(VerifierKey.parse(line));
         }
         for (String id : ids.subList(0, count)) {

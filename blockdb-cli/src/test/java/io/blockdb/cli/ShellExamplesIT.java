@@ -2,7 +2,6 @@ package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Program;
@@ -86,9 +85,9 @@ final class ShellExamplesIT {
         if (text.contains("redis-cli ")) {
             Program.REDIS_SERVER.require(); // its package brings the clients
         }
-        assumeTrue(
-                !text.contains("sqlite3 ") || Files.isExecutable(Path.of("/usr/bin/sqlite3")),
-                "sqlite3 is not installed");
+        if (text.contains("sqlite3 ")) {
+            Program.SQLITE3.require();
+        }
     }
 
     /** A {@code console} block shows the output on a terminal. */

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Assumptions;
 public enum Program {
     CHROMIUM("chromium", List.of("chromium", "chromium-browser", "google-chrome"), "--version"),
     CURL("curl", List.of("curl"), "--version"),
+    DPKG_DEB("dpkg", List.of("dpkg-deb"), "--version"),
     GIT("git", List.of("git"), "--version"),
+    LINTIAN("lintian", List.of("lintian"), "--version"),
     /** Old versions cannot check Ed25519 signatures as a browser does. */
     NODE("nodejs", List.of("node"), "-e", "require('crypto').webcrypto.subtle.generateKey('Ed25519', false, ['sign'])"),
     /** Version 3 is the first that has this list, and the first that checks Ed25519 signatures of files. */
@@ -26,7 +28,8 @@ public enum Program {
     REDIS_SERVER("redis-server", List.of("redis-server"), "--version"),
     /** The one of util-linux. That of BSD has other options. */
     SCRIPT("bsdutils", List.of("script"), "--version"),
-    SHA256SUM("coreutils", List.of("sha256sum"), "--version");
+    SHA256SUM("coreutils", List.of("sha256sum"), "--version"),
+    SQLITE3("sqlite3", List.of("sqlite3"), "--version");
 
     private static final String REQUIRED = "BLOCKDB_REQUIRE_PROGRAMS";
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.wire.JsonTree;
+import io.blockdb.testing.Cable;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.io.InputStream;

@@ -13,6 +13,7 @@ import io.blockdb.client.wire.JsonTree;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.testing.Cable;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.net.URI;

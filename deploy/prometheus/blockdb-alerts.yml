@@ -38,6 +38,23 @@ groups:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} is behind its cluster"
           description: "It is slow, catching up, or cut off. See 'blockdb-cli cluster status' and its log."
 
+      - alert: BlockDBClusterDegraded
+        expr: max by (job, member, shard) (blockdb_cluster_member_problem) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Member {{ $labels.member }}{{ with $labels.shard }} (shard {{ . }}){{ end }} does not follow its cluster"
+          description: "'blockdb-cli cluster health' gives the reason, and says how many more losses the cluster survives."
+
+      - alert: BlockDBWatchdogActed
+        expr: increase(blockdb_cluster_watchdog_restarts_total[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} was stuck and has restarted Raft"
+          description: "Its log has the messages from before. Please report them, because the cause is not known."
+
       - alert: BlockDBShardNoLeader
         expr: count by (job, shard) (blockdb_shard_has_leader == 0)
         for: 1m

@@ -138,3 +138,29 @@ tests:
             exp_annotations:
               summary: "a (shard 2): a verification found damage"
               description: "Run blockdb-cli verify. docs/verify.md describes how to repair damage."
+
+  - name: node2 restarts quickly, node3 stays behind, and its watchdog acts
+    interval: 1m
+    input_series:
+      - series: blockdb_cluster_member_problem{job="blockdb", instance="a", member="node2"}
+        values: 0+0x9 1 0
+      - series: blockdb_cluster_member_problem{job="blockdb", instance="a", member="node3"}
+        values: 0+0x5 1+0x5
+      - series: blockdb_cluster_watchdog_restarts_total{job="blockdb", instance="c"}
+        values: 0+0x8 1+0x2
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: BlockDBClusterDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, job: blockdb, member: node3}
+            exp_annotations:
+              summary: "Member node3 does not follow its cluster"
+              description: "'blockdb-cli cluster health' gives the reason, and says how many more losses the cluster survives."
+      - {eval_time: 5m, alertname: BlockDBWatchdogActed}
+      - eval_time: 10m
+        alertname: BlockDBWatchdogActed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: blockdb, instance: c}
+            exp_annotations:
+              summary: "c was stuck and has restarted Raft"
+              description: "Its log has the messages from before. Please report them, because the cause is not known."

@@ -6,7 +6,7 @@ import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Engine;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,10 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this member's ledger with those of the others.
- *
- * <p>A checkpoint is signed only after a majority has reported the same root. If a block differs from the leader's, all members are
- * asked for theirs, and the minority stops serving.
+ * Compares this member's ledger with those of the others: before it serves, before it signs, and when a block differs
+ * from the leader's. A member whose ledger cannot have a majority stops. While silent members could still give it one,
+ * it only pauses.
  *
  * <p>Threading: any thread.
  */
@@ -39,10 +38,14 @@ final class Agreement {
 
     private final Group group;
     private final Channels channels;
+    private final Roster roster;
     private final Executor workers;
     private final Supplier<Engine> engine;
+    private final Supplier<@Nullable AppliedPoint> applied;
     private final Consumer<DivergedHistoryException> outvoted;
     private final AtomicBoolean comparing = new AtomicBoolean();
+
+    private volatile String doubt = "";
 
     /**
      * A ledger up to a block.
@@ -52,17 +55,33 @@ final class Agreement {
      */
     record State(Hash lastHash, Hash root) {}
 
-    /** @param outvoted called when a majority has another block than this member */
+    /**
+     * What another member's ledger is beside this one's.
+     *
+     * @param blocks how many blocks were compared
+     * @param difference what it has instead; empty if it has the same
+     */
+    private record Verdict(long blocks, String difference) {
+        boolean agrees() {
+            return difference.isEmpty();
+        }
+    }
+
+    /** @param outvoted called when this member's ledger cannot have a majority */
     Agreement(
             Group group,
             Channels channels,
+            Roster roster,
             Executor workers,
             Supplier<Engine> engine,
+            Supplier<@Nullable AppliedPoint> applied,
             Consumer<DivergedHistoryException> outvoted) {
         this.group = group;
         this.channels = channels;
+        this.roster = roster;
         this.workers = workers;
         this.engine = engine;
+        this.applied = applied;
         this.outvoted = outvoted;
     }
 
@@ -82,31 +101,8 @@ final class Agreement {
         }
     }
 
-    /** What the other members have after so many blocks; null for each that does not answer. */
-    private Map<RaftPeer, @Nullable State> ask(long blocks) throws IOException {
-        Map<RaftPeer, CompletableFuture<@Nullable State>> asked = new HashMap<>();
-        for (RaftPeer peer : group.peers()) {
-            if (!group.isSelf(peer)) {
-                asked.put(peer, CompletableFuture.supplyAsync(() -> ask(peer, blocks), workers));
-            }
-        }
-        Map<RaftPeer, @Nullable State> answers = new HashMap<>();
-        asked.forEach((peer, answer) -> answers.put(peer, answer.join()));
-        return answers;
-    }
-
-    private @Nullable State ask(RaftPeer peer, long blocks) {
-        String address = peer.getAddress();
-        try {
-            return MemberService.state(channels.to(address), address, blocks, ANSWER_MILLIS);
-        } catch (IOException e) {
-            LOG.debug("{} does not tell its block {}: {}", address, blocks - 1, e.toString());
-            return null;
-        }
-    }
-
     /**
-     * Returns once a majority of the members, this one included, has the same root.
+     * Returns as soon as a majority of the members, this one included, has the same root.
      *
      * @throws CannotSignException if there is no such majority now
      */
@@ -114,34 +110,48 @@ final class Agreement {
         if (group.peers().isEmpty()) {
             throw new CannotSignException("this server belongs to no cluster now, so it signs nothing");
         }
-        Map<RaftPeer, @Nullable State> answers = ask(blocks);
-        int members = answers.size() + 1;
-        int same = 1;
-        boolean differs = false;
-        for (State state : answers.values()) {
-            if (state != null && state.root().equals(root)) {
-                same++;
-            } else if (state != null) {
-                differs = true;
-            }
+        List<CompletableFuture<Boolean>> asked = new ArrayList<>();
+        for (RaftPeer peer : group.others()) {
+            asked.add(MemberService.state(channels.to(peer), blocks, ANSWER_MILLIS)
+                    .thenApply(state -> {
+                        if (!state.root().equals(root)) {
+                            compare();
+                        }
+                        return state.root().equals(root);
+                    }));
         }
-        if (differs) {
-            compare(blocks);
-        }
+        int members = asked.size() + 1;
+        Answers.await(asked, same -> same, members / 2);
+        long same = 1
+                + asked.stream()
+                        .filter(each -> Answers.arrived(each) && each.join())
+                        .count();
         if (same <= members / 2) {
             throw new CannotSignException("nothing is signed without a majority: " + same + " of " + members
                     + " members report the same root for the first " + blocks + " blocks");
         }
     }
 
-    /** Finds out which members have another block, after a difference was seen. Returns at once. */
-    void compare(long blocks) {
+    /** Why this member pauses: its ledger differs from another one, and no majority has decided. Empty if it does not. */
+    String doubt() {
+        return doubt;
+    }
+
+    /** Called once a second. */
+    void upkeep() {
+        if (!doubt.isEmpty()) {
+            compare();
+        }
+    }
+
+    /** Compares this member's ledger with all others, after a difference was seen. Returns at once. */
+    void compare() {
         if (comparing.compareAndSet(false, true)) {
             workers.execute(() -> {
                 try {
-                    vote(blocks);
+                    requireMajority();
                 } catch (IOException | RuntimeException e) {
-                    LOG.warn("the members' ledgers differ, and could not be compared yet: {}", e.toString());
+                    LOG.debug("the ledgers are compared again", e);
                 } finally {
                     comparing.set(false);
                 }
@@ -149,33 +159,86 @@ final class Agreement {
         }
     }
 
-    private void vote(long blocks) throws IOException {
-        Hash own = at(blocks).lastHash();
-        Map<RaftPeer, @Nullable State> answers = ask(blocks);
-        Map<Hash, Integer> votes = new HashMap<>(Map.of(own, 1));
-        List<RaftPeer> others = new ArrayList<>();
-        answers.forEach((peer, state) -> {
-            if (state != null) {
-                votes.merge(state.lastHash(), 1, Integer::sum);
-                if (!state.lastHash().equals(own)) {
-                    others.add(peer);
-                }
+    /**
+     * Returns as soon as a majority of the members, this one included, has what this one has applied.
+     *
+     * @throws IOException if there is no such majority now
+     */
+    void requireMajority() throws IOException {
+        AppliedPoint own = applied.get();
+        if (own == null) {
+            throw new IOException("this member has applied nothing yet");
+        }
+        Map<RaftPeer, CompletableFuture<Verdict>> asked = new LinkedHashMap<>();
+        for (RaftPeer peer : group.others()) {
+            asked.put(peer, Blocking.start(workers, () -> judge(peer, own)));
+        }
+        int members = asked.size() + 1;
+        Answers.await(asked.values(), Verdict::agrees, members / 2);
+        List<Verdict> verdicts = asked.values().stream()
+                .filter(Answers::arrived)
+                .map(CompletableFuture::join)
+                .toList();
+        List<String> differences = verdicts.stream()
+                .filter(verdict -> !verdict.agrees())
+                .map(Verdict::difference)
+                .toList();
+        if (verdicts.size() - differences.size() >= members / 2) {
+            doubt = "";
+            asked.forEach(this::tellIfDifferent);
+            return;
+        }
+        if (2 * differences.size() >= members) {
+            DivergedHistoryException stop = new DivergedHistoryException(String.join("; ", differences));
+            outvoted.accept(stop);
+            throw stop;
+        }
+        if (!differences.isEmpty() && doubt.isEmpty()) {
+            doubt = "the ledgers of this cluster differ, and none has a majority: " + String.join("; ", differences)
+                    + ". Start the members that do not answer";
+            LOG.error("{}", doubt);
+        }
+        throw new IOException(doubt.isEmpty() ? "waiting until a majority confirms this member's ledger" : doubt);
+    }
+
+    private void tellIfDifferent(RaftPeer peer, CompletableFuture<Verdict> answer) {
+        CompletableFuture<?> unused = answer.thenAccept(verdict -> {
+            if (!verdict.agrees()) {
+                LOG.error("a ledger differs from that of the majority: {}", verdict.difference());
+                MemberService.compare(channels.to(peer), verdict.blocks(), ANSWER_MILLIS);
             }
         });
-        int majority = (answers.size() + 1) / 2 + 1;
-        for (Map.Entry<Hash, Integer> vote : votes.entrySet()) {
-            if (vote.getValue() >= majority && !vote.getKey().equals(own)) {
-                outvoted.accept(new DivergedHistoryException(blocks - 1, vote.getKey(), own));
-                return;
+    }
+
+    /** @throws IOException if the member does not answer */
+    private Verdict judge(RaftPeer peer, AppliedPoint own) throws IOException {
+        try {
+            State state = Blocking.await(MemberService.state(channels.to(peer), own.blocks(), ANSWER_MILLIS));
+            return judge(peer, own.blocks(), state.lastHash());
+        } catch (IOException notThere) {
+            MemberInfo info = roster.ask(peer);
+            if (info == null || info.blocks() == 0 || info.blocks() >= own.blocks()) {
+                throw notThere;
             }
-            if (vote.getValue() >= majority) {
-                for (RaftPeer peer : others) {
-                    LOG.error("block {} of {} differs from that of the majority", blocks - 1, peer.getAddress());
-                    MemberService.compare(channels.to(peer.getAddress()), peer.getAddress(), blocks, ANSWER_MILLIS);
-                }
-                return;
+            MemberInfo.Details details = info.details();
+            if (details.appliedIndex() >= own.index() && details.appliedBlocks() < own.blocks()) {
+                return new Verdict(
+                        details.appliedBlocks(),
+                        info.nodeId() + " has " + details.appliedBlocks() + " blocks after the same writes, and this"
+                                + " member has " + own.blocks());
             }
+            // It is only behind, such as with a full disk.
+            return judge(peer, info.blocks(), Hash.parse(info.lastHash()));
         }
-        LOG.error("block {} differs between the members, and no majority has the same one", blocks - 1);
+    }
+
+    private Verdict judge(RaftPeer peer, long blocks, Hash other) throws IOException {
+        Hash own = engine.get().pointAt(blocks).lastHash();
+        return new Verdict(
+                blocks,
+                other.equals(own)
+                        ? ""
+                        : "block " + (blocks - 1) + " has hash " + other + " on " + Group.nodeId(peer.getId()) + " and "
+                                + own + " here");
     }
 }

@@ -33,8 +33,7 @@ record AppliedPoint(long term, long index, long blocks) {
         }
         byte[] bytes = Files.readAllBytes(path);
         if (bytes.length != LENGTH || ByteBuffer.wrap(bytes).getInt(LENGTH - Integer.BYTES) != checksum(bytes)) {
-            throw new CorruptionException(
-                    path.toString(), 0, bytes.length, "checksum mismatch; delete raft/ to have this member join again");
+            throw new CorruptionException(path.toString(), 0, bytes.length, "checksum mismatch");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
         byte[] id = new byte[GROUP_LENGTH];
@@ -55,6 +54,10 @@ record AppliedPoint(long term, long index, long blocks) {
                 .putLong(blocks);
         out.putInt(checksum(bytes));
         DurableFile.replace(directory.resolve(FILE_NAME), bytes);
+    }
+
+    static void delete(Path directory) throws IOException {
+        Files.deleteIfExists(directory.resolve(FILE_NAME));
     }
 
     private static int checksum(byte[] bytes) {

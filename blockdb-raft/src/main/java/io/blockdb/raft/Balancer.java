@@ -58,7 +58,7 @@ final class Balancer {
             copying |= copies;
             // The servers answer at different moments, so one census may show a state that never was.
             if (before.contains(move)) {
-                make(move, leader, census.of(move.shard(), move.member()));
+                make(move, census.serverOf(leader), census.of(move.shard(), move.member()));
                 if (move.kind() == Move.Kind.REMOVE) {
                     break; // It takes a while, so the census is old now.
                 }
@@ -74,11 +74,11 @@ final class Balancer {
         return move.kind() == Move.Kind.LEAD && last != null && System.nanoTime() - last < LEAD_NANOS;
     }
 
-    private void make(Move move, ReplicaStatus leader, @Nullable ReplicaStatus replica) {
+    private void make(Move move, ReplicaStatus.Voter leader, @Nullable ReplicaStatus replica) {
         int shard = move.shard();
         String nodeId = move.member().nodeId();
-        Holder member = calls.at(move.member().raftAddress(), Holder.class, 0, ANSWER);
-        Holder leading = calls.at(leader.raftAddress(), Holder.class, 0, ANSWER);
+        Holder member = calls.at(move.member(), Holder.class, 0, ANSWER);
+        Holder leading = calls.at(leader, Holder.class, 0, ANSWER);
         Level level = announced.add(move) ? Level.INFO : Level.DEBUG;
         LOG.atLevel(level).log("shard {}: {} on {} ({})", shard, move.kind(), nodeId, move.reason());
         try {

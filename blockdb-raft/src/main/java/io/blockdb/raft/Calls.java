@@ -3,6 +3,7 @@ package io.blockdb.raft;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.raft.ReplicaStatus.Voter;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -16,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
@@ -68,39 +70,40 @@ final class Calls {
      * An interface of another member. A call throws {@link NotServedException} if it surely had no effect, and {@link
      * OutcomeUnknownException} if there is no answer.
      */
-    <T> T at(String address, Class<T> type, int shard, Duration patience) {
-        return proxy(type, (proxy, method, arguments) -> call(address, shard, method, arguments, patience));
+    <T> T at(Voter server, Class<T> type, int shard, Duration patience) {
+        return proxy(type, (proxy, method, arguments) -> call(server, shard, method, arguments, patience));
     }
 
     static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 
-    private @Nullable Object call(String address, int shard, Method method, Object[] arguments, Duration patience)
+    private @Nullable Object call(Voter server, int shard, Method method, Object[] arguments, Duration patience)
             throws Exception {
         ByteWriter out = new ByteWriter(256).text(name(method, shard));
         Type[] types = method.getGenericParameterTypes();
         for (int i = 0; i < types.length; i++) {
             Wire.write(out, types[i], arguments[i]);
         }
-        byte[] answer = send(address, out.toBytes(), patience);
-        ByteReader in = new ByteReader(address, 0, answer, 0, answer.length);
+        byte[] answer = send(server, out.toBytes(), patience);
+        ByteReader in = new ByteReader(server.raftAddress(), 0, answer, 0, answer.length);
         if (Wire.read(in, CallFailure.class) instanceof CallFailure failure) {
             throw failure.exception();
         }
         return Wire.read(in, method.getGenericReturnType());
     }
 
-    private byte[] send(String address, byte[] request, Duration patience) throws IOException {
+    private byte[] send(Voter server, byte[] request, Duration patience) throws IOException {
+        Channel channel = channels.to(server.raftAddress(), server.peerId());
         try {
             return ClientCalls.blockingUnaryCall(
-                    channels.to(address),
+                    channel,
                     CALL,
                     CallOptions.DEFAULT.withDeadlineAfter(patience.toMillis(), TimeUnit.MILLISECONDS),
                     request);
         } catch (StatusRuntimeException e) {
-            String message = address + " does not answer: " + e.getStatus().getCode();
-            throw e.getCause() instanceof ConnectException
+            String message = String.valueOf(MemberService.answered(channel, e).getMessage());
+            throw e.getCause() instanceof ConnectException || e.getStatus().getCode() == RaftPort.STRANGER.getCode()
                     ? new NotServedException(message)
                     : new OutcomeUnknownException(message, e);
         }

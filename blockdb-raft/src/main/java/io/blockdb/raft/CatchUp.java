@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.ledger.LedgerBlock;
@@ -25,27 +26,17 @@ final class CatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
     private static final int END_LENGTH = 3 * Long.BYTES;
 
-    private static final long ANSWER_MILLIS = 1_000;
+    private static final long ANSWER_MILLIS = 3_000;
+    private static final String START_EMPTY = "Keep its data directory, and start it with an empty one";
 
     private CatchUp() {}
-
-    /** Appends blocks while nothing else changes the ledger. */
-    @FunctionalInterface
-    interface Target {
-        void append(LedgerStateMachine.BlockAppender appender) throws IOException;
-
-        /** How fast blocks may come; 0: without a limit. */
-        default long bytesPerSecond() {
-            return 0;
-        }
-    }
 
     /** Sends the blocks from a height up to a point, and the point. */
     static void send(Engine engine, long fromHeight, AppliedPoint to, BlockSink sink) throws IOException {
         if (fromHeight > to.blocks()) {
-            throw new MemberRefusedException("your ledger has " + fromHeight + " blocks, the cluster's has "
-                    + to.blocks() + ": it holds writes that this cluster never had. Move its data directory aside and"
-                    + " start again with an empty one");
+            throw new MemberRefusedException(
+                    "this server's ledger has " + fromHeight + " blocks, and the cluster's has " + to.blocks()
+                            + ": it holds writes that this cluster never had. " + START_EMPTY);
         }
         if (fromHeight < to.blocks()) {
             try (LedgerCursor cursor = engine.blocksFrom(fromHeight)) {
@@ -66,24 +57,70 @@ final class CatchUp {
     }
 
     /**
-     * Fetches what a ledger lacks; returns the point of the sender's log that it then has reached.
+     * Fails unless a ledger is the beginning of a member's.
+     *
+     * @throws MemberRefusedException if it is another ledger, or has another history
+     */
+    static void requireBeginningOf(MemberInfo member, Channels channels, Engine engine) throws IOException {
+        LedgerPoint head = engine.head();
+        if (head == null) {
+            return;
+        }
+        String own = String.valueOf(engine.ledgerId());
+        if (!own.equals(member.ledgerId())) {
+            throw new MemberRefusedException("this server holds ledger " + own + ", and the cluster of "
+                    + member.nodeId() + " holds " + member.ledgerId() + ". " + START_EMPTY);
+        }
+        long blocks = Math.min(head.blocks(), member.blocks());
+        Hash other = Blocking.await(MemberService.state(channels.to(member.raftAddress()), blocks, ANSWER_MILLIS))
+                .lastHash();
+        if (!other.equals(engine.pointAt(blocks).lastHash())) {
+            throw new MemberRefusedException(
+                    "the ledgers differ: block " + (blocks - 1) + " of this server is not that of " + member.nodeId()
+                            + ", so it holds writes that this cluster never had. " + START_EMPTY);
+        }
+    }
+
+    /**
+     * Fetches what a ledger lacks; returns the point of the sender's log that it then has reached. Nothing else may change the
+     * ledger meanwhile.
+     *
+     * <p>The sender leaves out a value that is erased during the transfer, and its erasure may lie after the point. Entries up
+     * to the erasure could not be applied without the value, so the transfer goes on until it has the erasure.
      *
      * @param others members that are asked if the source fails, for example at a damaged block. The source still sends
      *     the end
+     * @param bytesPerSecond how fast blocks may come; 0: without a limit
      */
-    static AppliedPoint fetch(Channels channels, String source, Collection<String> others, Engine engine, Target target)
+    static AppliedPoint fetch(
+            Channels channels, String source, Collection<String> others, Engine engine, long bytesPerSecond)
+            throws IOException {
+        for (; ; ) {
+            long before = blocks(engine);
+            AppliedPoint point = fetchOnce(channels, source, others, engine, bytesPerSecond);
+            if (engine.publishedBlocks() == blocks(engine)) {
+                return point;
+            }
+            if (blocks(engine) == before) {
+                throw new IOException(source + " does not have the erasure of a value yet that this ledger lacks");
+            }
+        }
+    }
+
+    private static AppliedPoint fetchOnce(
+            Channels channels, String source, Collection<String> others, Engine engine, long bytesPerSecond)
             throws IOException {
         try {
-            return fetch(channels.to(source), source, engine, target);
+            return transfer(channels.to(source), engine, bytesPerSecond);
         } catch (MemberRefusedException e) {
             throw e;
         } catch (IOException failure) {
-            LOG.warn("blocks could not be fetched from {}: {}", source, failure.getMessage());
+            LOG.debug("blocks could not be fetched from {}", source, failure);
             for (String other : others) {
                 try {
                     if (!other.equals(source) && isMember(channels, other)) {
-                        fetch(channels.to(other), other, engine, target);
-                        return fetch(channels.to(source), source, engine, target);
+                        transfer(channels.to(other), engine, bytesPerSecond);
+                        return transfer(channels.to(source), engine, bytesPerSecond);
                     }
                 } catch (IOException e) {
                     failure.addSuppressed(e);
@@ -95,12 +132,11 @@ final class CatchUp {
 
     /** A server that follows no leader may hold another history. */
     private static boolean isMember(Channels channels, String address) throws IOException {
-        return !MemberService.info(channels.to(address), address, ANSWER_MILLIS)
-                .leader()
-                .isEmpty();
+        return !MemberService.info(channels.to(address), ANSWER_MILLIS).leader().isEmpty();
     }
 
-    private static AppliedPoint fetch(Channel from, String address, Engine engine, Target target) throws IOException {
+    private static AppliedPoint transfer(Channel from, Engine engine, long bytesPerSecond) throws IOException {
+        String address = from.authority();
         long begin = System.nanoTime();
         long first = blocks(engine);
         long bytes = 0;
@@ -108,7 +144,7 @@ final class CatchUp {
             for (byte[] message; (message = messages.next()) != null; ) {
                 if (message.length == END_LENGTH) {
                     ByteBuffer end = ByteBuffer.wrap(message);
-                    target.append(Engine::sync);
+                    engine.sync();
                     if (bytes > 0) {
                         LOG.info(
                                 "fetched {} blocks of {} bytes from {} in {} ms",
@@ -121,13 +157,13 @@ final class CatchUp {
                 }
                 bytes += message.length;
                 LedgerBlock block = LedgerBlock.received(address, message);
-                target.append(ledger -> append(ledger, block));
-                if (target.bytesPerSecond() > 0) {
-                    LockSupport.parkNanos(begin + (long) (1e9 * bytes / target.bytesPerSecond()) - System.nanoTime());
+                append(engine, block);
+                if (bytesPerSecond > 0) {
+                    LockSupport.parkNanos(begin + (long) (1e9 * bytes / bytesPerSecond) - System.nanoTime());
                 }
             }
         } catch (StatusRuntimeException e) {
-            throw MemberService.answered(address, e);
+            throw MemberService.answered(from, e);
         }
         throw new EOFException(address + " sent blocks without an end");
     }

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,9 +25,23 @@ public record Census(List<Voter> members, List<ReplicaStatus> replicas) {
     /** The replica of a shard on a server, or null if it has none or has not answered. */
     public @Nullable ReplicaStatus of(int shard, Voter server) {
         return of(shard).stream()
-                .filter(replica -> replica.raftAddress().equals(server.raftAddress()))
+                .filter(replica -> replica.nodeId().equals(server.nodeId())
+                        && replica.raftAddress().equals(server.raftAddress()))
                 .findAny()
                 .orElse(null);
+    }
+
+    /** The server of a replica, with its id in Raft if that is known. */
+    Voter serverOf(ReplicaStatus replica) {
+        return Stream.concat(members.stream(), replica.voters().stream())
+                .filter(voter -> replica.equals(of(replica.shard(), voter)))
+                .findFirst()
+                .orElse(new Voter(replica.nodeId(), "", replica.raftAddress()));
+    }
+
+    /** Where the shards should be. There must be a member. */
+    Placement placement(ShardLayout layout) {
+        return new Placement(members.stream().map(Voter::nodeId).toList(), layout.count(), layout.replicas());
     }
 
     /** The replica that leads a shard, or null. */
@@ -50,8 +65,7 @@ public record Census(List<Voter> members, List<ReplicaStatus> replicas) {
         if (members.isEmpty()) {
             return List.of();
         }
-        Placement wanted =
-                new Placement(members.stream().map(Voter::nodeId).toList(), layout.count(), layout.replicas());
+        Placement wanted = placement(layout);
         List<Move> moves = new ArrayList<>();
         IntStream.range(1, layout.count())
                 .boxed()
@@ -114,12 +128,7 @@ public record Census(List<Voter> members, List<ReplicaStatus> replicas) {
         }
         for (ReplicaStatus copy : of(shard)) {
             if (!names(voters, copy.nodeId()) && !names(wanted, copy.nodeId())) {
-                moves.add(move(
-                        Move.Kind.DELETE,
-                        shard,
-                        new Voter(copy.nodeId(), "", copy.raftAddress()),
-                        "its copy is not used any more",
-                        incomplete));
+                moves.add(move(Move.Kind.DELETE, shard, serverOf(copy), "its copy is not used any more", incomplete));
             }
         }
     }

@@ -1,6 +1,5 @@
 package io.blockdb.raft;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -21,8 +20,7 @@ final class ClockWatch {
 
     private final String nodeId;
     private final long maxMillis;
-    private final Group group;
-    private final Membership membership;
+    private final Roster roster;
     private final Executor workers;
     private final AtomicBoolean looking = new AtomicBoolean();
 
@@ -31,11 +29,10 @@ final class ClockWatch {
     private volatile boolean wrong;
 
     /** @param maxMillis how much clocks may differ */
-    ClockWatch(String nodeId, long maxMillis, Group group, Membership membership, Executor workers) {
+    ClockWatch(String nodeId, long maxMillis, Roster roster, Executor workers) {
         this.nodeId = nodeId;
         this.maxMillis = maxMillis;
-        this.group = group;
-        this.membership = membership;
+        this.roster = roster;
         this.workers = workers;
     }
 
@@ -51,7 +48,7 @@ final class ClockWatch {
 
     /** Looks at the clocks now and then, and returns at once. */
     void upkeep() {
-        boolean due = System.nanoTime() - looked >= LOOK_NANOS || (wrong && group.leads());
+        boolean due = System.nanoTime() - looked >= LOOK_NANOS;
         if (due && looking.compareAndSet(false, true)) {
             looked = System.nanoTime();
             workers.execute(() -> {
@@ -67,7 +64,7 @@ final class ClockWatch {
     private void look() {
         List<Long> offsets = new ArrayList<>();
         List<String> different = new ArrayList<>();
-        List<MemberStatus> all = membership.members();
+        List<MemberStatus> all = roster.members();
         for (MemberStatus member : all) {
             if (member.reachable()) {
                 long offset = member.clockOffsetMillis();
@@ -87,13 +84,6 @@ final class ClockWatch {
             LOG.warn("{}", found.isEmpty() ? "the clocks of the members agree again" : found);
         }
         warning = found;
-        if (wrong && group.leads()) {
-            try {
-                membership.handOver();
-            } catch (IOException e) {
-                LOG.warn("{} has a wrong clock and cannot hand over the lead yet: {}", nodeId, e.getMessage());
-            }
-        }
     }
 
     /** The middle of the offsets; of two in the middle the one nearer to zero, because nobody knows which clock is right. */

@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -31,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  *       with the next entry or heartbeat, and a client of a follower would wait for that.
  *   <li>The thread that sends to a follower misses no new entry. In Ratis it misses one that comes just before it sleeps.
  *   <li>A follower that fetches blocks is asked now and then whether it is done. Ratis itself asks without a pause.
+ *   <li>A follower whose log ends just before the leader's begins is told to fetch blocks. Ratis itself cannot send it the first
+ *       entry, because it has forgotten the term of the one before, and the follower answers for ever that it lacks nothing.
  *   <li>The time between heartbeats can be set.
  *   <li>The leader checks with each message whether a new member has caught up. If that member lacks no entry, Ratis itself
  *       checks only after an election timeout.
@@ -77,6 +80,11 @@ public final class CommitPushRpc implements RpcType {
             if (begins) {
                 appenders.forEach(LogAppender::notifyLogAppender);
             }
+        }
+
+        /** What this member knows of its followers while it leads. */
+        List<FollowerInfo> followers() {
+            return appenders.stream().map(LogAppender::getFollower).toList();
         }
 
         private boolean exists() {
@@ -192,7 +200,11 @@ public final class CommitPushRpc implements RpcType {
                 LockSupport.parkNanos(FETCHING_NANOS);
             }
             fetching = first != null;
-            return first;
+            boolean lacksPrevious = first != null
+                    && first.getIndex() > 0
+                    && first.getIndex() == getFollower().getNextIndex()
+                    && getPrevious(first.getIndex()) == null;
+            return first != null && lacksPrevious ? TermIndex.valueOf(first.getTerm(), first.getIndex() + 1) : first;
         }
 
         @Override

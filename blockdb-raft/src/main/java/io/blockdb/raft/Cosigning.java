@@ -5,14 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.MalformedException;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.RaftPeer;
 
 /** Collects the signatures of a majority of the members under one checkpoint. */
@@ -20,14 +17,17 @@ final class Cosigning {
     /** A member may have to read back what it has not signed before. */
     private static final long SIGN_MILLIS = 30_000;
 
+    /** How long the others get once a majority has signed. A verifier may ask for more signatures than a majority. */
+    private static final long GRACE_MILLIS = 500;
+
     private final Group group;
     private final Channels channels;
-    private final Executor workers;
+    private final Roster roster;
 
-    Cosigning(Group group, Channels channels, Executor workers) {
+    Cosigning(Group group, Channels channels, Roster roster) {
         this.group = group;
         this.channels = channels;
-        this.workers = workers;
+        this.roster = roster;
     }
 
     /**
@@ -36,39 +36,44 @@ final class Cosigning {
      * @throws CannotSignException if fewer members than a majority have signed it
      */
     Checkpoint checkpoint(BlockDb database) throws IOException {
-        Checkpoint checkpoint = database.cosign(database.checkpoint());
-        byte[] note = checkpoint.note().getBytes(UTF_8);
-        Collection<RaftPeer> members = group.peers();
+        Checkpoint own = database.cosign(database.checkpoint());
+        byte[] note = own.note().getBytes(UTF_8);
         List<CompletableFuture<Checkpoint>> asked = new ArrayList<>();
-        for (RaftPeer member : members) {
-            if (!group.isSelf(member)) {
-                asked.add(CompletableFuture.supplyAsync(() -> ask(member.getAddress(), note), workers));
+        List<CompletableFuture<Checkpoint>> expected = new ArrayList<>();
+        for (RaftPeer member : group.others()) {
+            CompletableFuture<Checkpoint> answer = MemberService.cosign(channels.to(member), note, SIGN_MILLIS)
+                    .thenApply(signed -> requireSame(own, signed));
+            asked.add(answer);
+            if (!roster.wasSilent(member)) {
+                expected.add(answer);
             }
         }
-        int signed = 1;
-        Throwable failure = null;
-        for (CompletableFuture<Checkpoint> answer : asked) {
-            try {
-                checkpoint = checkpoint.withSignaturesOf(answer.join());
-                signed++;
-            } catch (CompletionException | IllegalArgumentException e) {
-                failure = e.getCause() == null ? e : e.getCause();
-            }
+        int members = asked.size() + 1;
+        Answers.await(asked, signed -> true, members / 2);
+        Answers.all(expected)
+                .completeOnTimeout(false, GRACE_MILLIS, TimeUnit.MILLISECONDS)
+                .join();
+
+        List<Checkpoint> signed = asked.stream()
+                .filter(Answers::arrived)
+                .map(CompletableFuture::join)
+                .toList();
+        if (signed.size() < members / 2) {
+            throw new CannotSignException((signed.size() + 1) + " of " + members
+                    + " members have signed, which is no majority: "
+                    + String.join(
+                            "; ",
+                            asked.stream()
+                                    .map(Answers::failure)
+                                    .filter(why -> !why.isEmpty())
+                                    .toList()));
         }
-        if (2 * signed <= members.size()) {
-            String few = signed + " of " + members.size() + " members have signed, which is no majority";
-            throw failure == null
-                    ? new CannotSignException(few)
-                    : new CannotSignException(few + ": " + failure.getMessage(), failure);
-        }
-        return checkpoint;
+        return signed.stream().reduce(own, Checkpoint::withSignaturesOf);
     }
 
-    private Checkpoint ask(String address, byte[] note) {
-        try {
-            return Checkpoint.parse(MemberService.cosign(channels.to(address), address, note, SIGN_MILLIS));
-        } catch (IOException | MalformedException e) {
-            throw new CompletionException(address + " has not signed: " + e.getMessage(), e);
-        }
+    /** @throws IllegalArgumentException if the member has signed something else */
+    private static Checkpoint requireSame(Checkpoint own, Checkpoint signed) {
+        Checkpoint unused = own.withSignaturesOf(signed);
+        return signed;
     }
 }

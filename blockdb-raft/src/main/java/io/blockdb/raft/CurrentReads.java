@@ -94,8 +94,7 @@ final class CurrentReads {
             return proposer.proposeNothing();
         }
         CompletableFuture<Void> reached = new CompletableFuture<>();
-        CompletableFuture<?> unused = ReadIndex.ask(
-                        own, peers, leader, peer -> MemberService.logState(channels, peer.getAddress()))
+        CompletableFuture<?> unused = ReadIndex.ask(own, peers, leader, peer -> MemberService.logState(channels, peer))
                 .whenComplete((index, failure) -> {
                     if (failure != null) {
                         reached.completeExceptionally(failure);

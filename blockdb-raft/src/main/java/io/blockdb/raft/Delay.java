@@ -1,7 +1,7 @@
 package io.blockdb.raft;
 
 import java.io.IOException;
-import org.apache.ratis.protocol.RaftGroup;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -11,9 +11,10 @@ import org.slf4j.LoggerFactory;
  * What a member does while it cannot apply entries, because its disk is full or its index cannot be flushed.
  *
  * <p>A follower keeps its vote, stores further entries in its Raft log, and tries again. A leader gives up the lead by leaving its
- * group for a moment. A member without room for its Raft log leaves its group until there is room.
+ * group for a moment. A member leaves its group for longer if its disk has no room for the Raft log, or its heap none for the
+ * entries that wait.
  *
- * <p>Threading: {@link #upkeep} in one thread; the other methods in any.
+ * <p>Threading: any thread.
  */
 final class Delay {
     private static final Logger LOG = LoggerFactory.getLogger(Delay.class);
@@ -21,7 +22,12 @@ final class Delay {
     /** With less free space, the Raft log may not grow. */
     private static final long LOG_ROOM_BYTES = 32L << 20;
 
+    /** How long a member stays away after its heap was in danger. */
+    private static final long BACKLOG_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final String nodeId;
+    private final long backlogBytesMax;
+    private final FreeSpace ledgerRoom;
     private final Group group;
     private final Proposer proposer;
     private final FreeSpace free;
@@ -31,7 +37,8 @@ final class Delay {
     /** Whether this member has left its group, to take part again. */
     private volatile boolean away;
 
-    private @Nullable RaftGroup former;
+    /** When this member has last left because of the entries that wait; null if that was not the reason. */
+    private volatile @Nullable Long overflowedAt;
 
     /** Tells the free bytes on the disk. */
     @FunctionalInterface
@@ -39,7 +46,14 @@ final class Delay {
         long bytes() throws IOException;
     }
 
-    Delay(String nodeId, Group group, Proposer proposer, FreeSpace free) {
+    /**
+     * @param free the space of the disk
+     * @param ledgerRoom the part of it that the ledger may use
+     * @param backlogBytesMax how much memory the entries may take that wait
+     */
+    Delay(String nodeId, Group group, Proposer proposer, FreeSpace free, FreeSpace ledgerRoom, long backlogBytesMax) {
+        this.ledgerRoom = ledgerRoom;
+        this.backlogBytesMax = backlogBytesMax;
         this.nodeId = nodeId;
         this.group = group;
         this.proposer = proposer;
@@ -53,7 +67,7 @@ final class Delay {
     }
 
     /** An entry could not be applied. Returns whether to try again; if not, this member leaves its group. */
-    boolean begin(IOException failure) {
+    boolean begin(IOException failure, long backlogBytes) {
         RaftServer.Division division = group.division();
         if (division == null || !division.getInfo().isAlive()) {
             return false;
@@ -64,7 +78,8 @@ final class Delay {
         cause = failure;
         proposer.refuse(failure);
         boolean othersCanLead = group.peers().size() > 1;
-        away = (division.getInfo().isLeader() && othersCanLead) || !logHasRoom();
+        overflowedAt = backlogBytes > backlogBytesMax ? System.nanoTime() : null;
+        away = (division.getInfo().isLeader() && othersCanLead) || !hasRoom(free) || overflowedAt != null;
         return !away;
     }
 
@@ -78,9 +93,9 @@ final class Delay {
         proposer.refuse(null);
     }
 
-    private boolean logHasRoom() {
+    private static boolean hasRoom(FreeSpace space) {
         try {
-            return free.bytes() > LOG_ROOM_BYTES;
+            return space.bytes() > LOG_ROOM_BYTES;
         } catch (IOException e) {
             LOG.warn("the free space cannot be read: {}", e.toString());
             return true;
@@ -88,24 +103,20 @@ final class Delay {
     }
 
     /** Takes part in the group again as soon as possible. Returns whether this member had left it. */
-    boolean upkeep() {
+    synchronized boolean upkeep() {
         if (!away) {
             return false;
         }
-        RaftServer.Division division = group.division();
-        if (division != null) {
-            former = division.getGroup();
-        }
-        RaftGroup left = former;
-        if (left == null || !logHasRoom()) {
-            return true;
-        }
         try {
-            if (division != null) {
-                group.suspend();
+            group.suspend();
+            Long overflow = overflowedAt;
+            if (!hasRoom(free)
+                    || (overflow != null
+                            && (System.nanoTime() - overflow < BACKLOG_PAUSE_NANOS || !hasRoom(ledgerRoom)))) {
+                return true;
             }
             away = false;
-            group.resume(left);
+            group.resume();
         } catch (IOException e) {
             away = true;
             LOG.warn("{} cannot take part in its group again yet: {}", nodeId, e.toString());

@@ -1,7 +1,6 @@
 package io.blockdb.raft;
 
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.db.BlockDb;
 import io.blockdb.db.Engine;
 import io.blockdb.db.OutcomeUnknownException;
 import java.io.IOException;
@@ -11,12 +10,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -28,17 +24,26 @@ import org.slf4j.event.Level;
 /**
  * Gets this server into a group, and out of it when the cluster has removed it. {@link Formation} decides what to do.
  *
- * <p>The file {@code REMOVED} marks a server that was removed: it joins again only if it is asked to. The file {@code FORMING} marks
- * the server that formed the cluster: it does not serve until a majority of the servers has joined, because until then it would
- * acknowledge writes that no other server has.
+ * <pre>
+ *   REMOVED    the server was removed, and joins again only if it is asked to
+ *   FORMING    the server forms the group. It does not serve until a majority of the servers has joined, because until
+ *              then it would acknowledge writes that no other server has
+ *   ENTERING   the server has entered a group whose leader may not have added it yet
+ * </pre>
  *
  * <p>Threading: {@link #run} in one thread; the other methods in any.
  */
 final class Entrance {
+    private static final String REMOVED = "REMOVED";
+    private static final String FORMING = "FORMING";
+    private static final String ENTERING = "ENTERING";
+
+    /** The files that say where a replica is with its group. */
+    static final List<String> MARKS = List.of(REMOVED, FORMING, ENTERING, Refill.MARK);
+
     private static final Logger LOG = LoggerFactory.getLogger(Entrance.class);
     private static final String BEHIND = "catching up with the cluster";
     private static final long RETRY_MILLIS = 200;
-    private static final long ANSWER_MILLIS = 1_000;
     private static final long JOIN_MILLIS = 30_000;
 
     /** After so long without a leader, a member asks whether it was removed. */
@@ -47,22 +52,26 @@ final class Entrance {
     private static final int REQUESTS_MAX = 50;
 
     private final MemberConfig config;
-    private final Path removed;
-    private final Path forming;
-    private final Path directory;
-    private final RaftPeer self;
+    private final RaftHost host;
+    private final Replica replica;
     private final Group group;
     private final Channels channels;
+    private final Roster roster;
     private final Membership membership;
-    private final CurrentReads reads;
     private final Executor workers;
-    private final Supplier<BlockDb> database;
-    private final RaftHost host;
     private final int shard;
-    private final Founder founder;
+    private final RaftPeer self;
+    private final Path directory;
+    private final Path removed;
+    private final Path forming;
+    private final Path entering;
+
+    /** Null unless the cluster is being recovered. */
+    private volatile @Nullable FormerLog formerLog;
 
     private volatile boolean ready;
     private volatile boolean stopped;
+    private volatile @Nullable String stopReason;
     private volatile String waitingFor = "starting";
 
     /** Until this member serves for the first time, the program that starts it shows the reasons. */
@@ -73,38 +82,66 @@ final class Entrance {
 
     private volatile long leaderSeen = System.nanoTime();
 
-    /** Creates the ledger of a new cluster. */
-    @FunctionalInterface
-    interface Founder {
+    /** What this class needs of the member. */
+    interface Replica {
+        Engine ledger();
+
+        /** As {@link RaftMember.Founder#found}. */
         void found() throws IOException;
+
+        /** As {@link RaftMember.Founder#assist}. */
+        void assist() throws IOException;
+
+        /** The ledger has all blocks of a member, and this server enters that member's group next. */
+        void copied(MemberInfo member) throws IOException;
+
+        /** Returns once this member has applied everything that was committed, and a majority has the same ledger. */
+        void catchUp() throws IOException, InterruptedException;
+
+        /** This member serves from now on. */
+        void entered();
+
+        /** This member was removed. */
+        void left();
     }
 
     Entrance(
-            MemberConfig config,
             RaftHost host,
-            int shard,
+            Replica replica,
             Group group,
             Channels channels,
+            Roster roster,
             Membership membership,
-            CurrentReads reads,
-            Executor workers,
-            Supplier<BlockDb> database,
-            Founder founder)
+            Executor workers)
             throws IOException {
-        this.config = config;
+        this.config = host.config;
         this.host = host;
-        this.shard = shard;
-        this.directory = host.directoryOf(shard);
-        this.removed = directory.resolve("REMOVED");
-        this.forming = directory.resolve("FORMING");
-        this.self = host.self();
+        this.replica = replica;
         this.group = group;
         this.channels = channels;
+        this.roster = roster;
         this.membership = membership;
-        this.reads = reads;
         this.workers = workers;
-        this.database = database;
-        this.founder = founder;
+        this.shard = group.shard();
+        this.self = host.self();
+        this.directory = host.directoryOf(shard);
+        this.removed = directory.resolve(REMOVED);
+        this.forming = directory.resolve(FORMING);
+        this.entering = directory.resolve(ENTERING);
+        for (Path log :
+                host.hasLog(shard) ? List.<Path>of() : host.copiesOf(shard).former()) {
+            formerLog = new FormerLog(log, directory, replica.ledger());
+        }
+    }
+
+    String peerId() {
+        return self.getId().toString();
+    }
+
+    /** Where the log from before a recovery ends; null if there is none. */
+    FormerLog.@Nullable End formerEnd() {
+        FormerLog log = formerLog;
+        return log == null ? null : log.end();
     }
 
     /** Whether this member belongs to a group and has caught up. */
@@ -114,14 +151,14 @@ final class Entrance {
 
     /** What this member waits for; empty once it is ready. */
     String waitingFor() {
-        return waitingFor;
+        return stopReason != null ? stopReason : waitingFor;
     }
 
     /** Ends for good, for a reason. */
-    void stop(String reason) {
+    synchronized void stop(String reason) {
+        stopReason = reason;
         stopped = true;
         ready = false;
-        waitingFor = reason;
     }
 
     /** Has this server join the cluster of a member. */
@@ -146,10 +183,9 @@ final class Entrance {
                         return;
                     }
                 }
-            } catch (IOException | ExecutionException | TimeoutException e) {
-                Throwable cause = e instanceof ExecutionException && e.getCause() != null ? e.getCause() : e;
+            } catch (IOException e) {
                 if (!stopped) {
-                    waitingFor = cause instanceof OutcomeUnknownException ? BEHIND : String.valueOf(cause.getMessage());
+                    waitingFor = e instanceof OutcomeUnknownException ? BEHIND : String.valueOf(e.getMessage());
                 }
                 leaveIfRemoved();
             } catch (InterruptedException e) {
@@ -191,29 +227,38 @@ final class Entrance {
     }
 
     /** This member was in the group before, or has just joined: it serves once it has caught up with a leader. */
-    private void catchUp() throws IOException, ExecutionException, TimeoutException, InterruptedException {
-        if (group.peers().isEmpty()) {
-            // It was stopped after it had entered the group and before the leader had added it.
+    private void catchUp() throws IOException, InterruptedException {
+        if (group.peers().isEmpty() || Files.exists(entering)) {
             askToBeAdded("");
         }
         waitingFor = group.leader() == null ? "waiting for a leader" : BEHIND;
-        reads.awaitCurrent().get(JOIN_MILLIS, TimeUnit.MILLISECONDS);
+        replica.catchUp();
         Files.deleteIfExists(removed);
+        formerLog = null;
+        host.copiesOf(shard).deleteLogs();
+        if (shard == 0) {
+            host.incarnation().endRecovery();
+        }
         invitation = null;
         leaderSeen = System.nanoTime();
         synchronized (this) {
-            if (!stopped) {
-                ready = true;
-                served = true;
-                waitingFor = "";
-                LOG.info("{} is a member of {}", config.nodeId(), Group.name(shard));
+            if (stopped) {
+                return;
             }
+            if (group.id() == null) {
+                throw new IOException("this server was removed from the cluster");
+            }
+            waitingFor = "";
+            ready = true;
+            served = true;
         }
+        LOG.info("{} is a member of {}", config.nodeId(), Group.name(shard));
+        replica.entered();
     }
 
     private Formation.Step decide() throws IOException {
         String inviting = invitation;
-        MemberInfo inviter = inviting == null ? null : membership.ask(inviting, ANSWER_MILLIS);
+        MemberInfo inviter = inviting == null ? null : roster.whoIsAt(inviting);
         if (inviter != null && inviter.group() != null) {
             return new Formation.Step.Join(inviter);
         }
@@ -223,62 +268,92 @@ final class Entrance {
         if (Files.exists(removed)) {
             return new Formation.Step.Wait("this server was removed from the cluster; 'cluster add' takes it back");
         }
+        Incarnation incarnation = host.incarnation();
+        if (config.peers().isEmpty() && !incarnation.mayFormAlone() && !Files.exists(forming)) {
+            return new Formation.Step.Wait(
+                    "this data directory belongs to a member of a cluster, and the server does not"
+                            + " know the other members: start it with --peers or --join");
+        }
         List<@Nullable MemberInfo> answers = new ArrayList<>();
         for (String peer : config.peers()) {
-            answers.add(membership.ask(peer, ANSWER_MILLIS));
+            answers.add(roster.whoIsAt(peer));
         }
-        Formation.Step step = Formation.decide(membership.self(), answers, config.peers(), config.join());
-        if (step instanceof Formation.Step.Form
-                && host.settings.shards() > 1
-                && answers.stream().anyMatch(other -> other != null && other.blocks() > 0)) {
-            throw new IOException("several servers have data, and each may have the newest copy of another shard."
-                    + " Restore a backup on one server, and start the others with empty data directories");
-        }
-        return step;
+        return Formation.decide(roster.self(), answers, config.peers(), incarnation.onlyJoins());
     }
 
     private void take(Formation.Step step) throws IOException {
         if (step instanceof Formation.Step.Wait wait) {
             waitingFor = wait.reason();
-        } else if (step instanceof Formation.Step.Form) {
-            founder.found();
-            form();
         } else if (step instanceof Formation.Step.Join join) {
             join(join.member());
+        } else if (step instanceof Formation.Step.Replay replay) {
+            waitingFor = "waiting for " + replay.node().nodeId() + " to apply its log of the former cluster";
+            if (replay.node().nodeId().equals(config.nodeId())) {
+                replayFormerLog();
+            }
+        } else if (step instanceof Formation.Step.Form form) {
+            if (form.node().nodeId().equals(config.nodeId())) {
+                DurableFile.replace(forming, new byte[0]);
+                replica.found();
+                form();
+            } else {
+                waitingFor = "waiting for " + form.node().nodeId() + " to form the cluster";
+                replica.assist();
+            }
+        }
+    }
+
+    /** As {@link FormerLog#replay}. */
+    void replayFormerLog() throws IOException {
+        FormerLog log = formerLog;
+        if (log != null) {
+            log.replay(replica.ledger());
         }
     }
 
     /** Forms the group alone. The others join it. */
     void form() throws IOException {
         LOG.info("{} forms {}", config.nodeId(), Group.name(shard));
+        host.incarnation().record();
         DurableFile.replace(forming, new byte[0]);
-        group.form(self);
+        group.form(self, nextGeneration());
     }
 
-    private record Copy(Engine ledger, long bytesPerSecond) implements CatchUp.Target {
-        @Override
-        public void append(LedgerStateMachine.BlockAppender appender) throws IOException {
-            appender.appendTo(ledger);
-        }
+    /** Later than the generation that made the newest block, and than the one that is recovered. */
+    private long nextGeneration() {
+        LedgerPoint head = replica.ledger().head();
+        FormerLog.End former = formerEnd();
+        long micros = Math.max(config.options().environment().clock().micros(), head == null ? 0 : head.timestamp());
+        return 1
+                + Math.max(
+                        TimeUnit.MICROSECONDS.toMillis(micros), former == null ? 0 : Generation.of(former.groupId()));
     }
 
     private void join(MemberInfo member) throws IOException {
         waitingFor = "joining the cluster of " + member.nodeId();
         RaftGroupId id = RaftGroupId.valueOf(member.group());
-        Engine ledger = database.get().engine();
-        LedgerPoint head = ledger.head();
-        String leader = member.leader().isEmpty() ? member.raftAddress() : member.leader();
-        // A follower may not have all blocks yet that this server brings along; the leader has.
-        String source = head != null && head.blocks() > member.blocks() ? leader : member.raftAddress();
-        AppliedPoint point =
-                CatchUp.fetch(channels, source, others(), ledger, new Copy(ledger, host.settings.moveBytesPerSecond()));
-        host.settings.check(database.get().shard().layout());
-        if (point.index() >= 0) {
-            point.write(directory, id);
+        Engine ledger = replica.ledger();
+        CatchUp.requireBeginningOf(member, channels, ledger);
+        String leader = member.leader();
+        if (leader.isEmpty()) {
+            throw new IOException("waiting for the cluster of " + member.nodeId() + " to have a leader");
         }
-        if (Files.exists(removed)) {
-            host.deleteLog(shard);
+        host.incarnation().record();
+        long speed = host.settings.moveBytesPerSecond();
+        // A follower spares the leader most of the work. But only the leader surely has every block and every erasure.
+        if (!member.leads() && CatchUp.blocks(ledger) < member.blocks()) {
+            CatchUp.fetch(channels, member.raftAddress(), others(), ledger, speed);
         }
+        AppliedPoint point = CatchUp.fetch(channels, leader, others(), ledger, speed);
+        if (point.index() < 0) {
+            throw new IOException("waiting for " + member.nodeId() + " to form the cluster");
+        }
+        replica.copied(member);
+        point.write(directory, id);
+        host.deleteLog(shard);
+        Files.deleteIfExists(forming);
+        Files.deleteIfExists(directory.resolve(Refill.MARK));
+        DurableFile.replace(entering, new byte[0]);
         group.enter(RaftGroup.valueOf(id));
         askToBeAdded(leader);
     }
@@ -297,7 +372,8 @@ final class Entrance {
                 if (leader.isEmpty()) {
                     throw new IOException("no member knows a leader that could add this server");
                 }
-                MemberService.change(channels.to(leader), leader, change, JOIN_MILLIS);
+                MemberService.change(channels.to(leader), change, JOIN_MILLIS);
+                Files.deleteIfExists(entering);
                 return;
             } catch (IOException e) {
                 if (stopped || i >= REQUESTS_MAX) {
@@ -307,12 +383,17 @@ final class Entrance {
             }
             pause();
             for (String address : others()) {
-                MemberInfo info = membership.ask(address, ANSWER_MILLIS);
-                if (info != null && !info.leader().isEmpty()) {
+                MemberInfo info = roster.whoIsAt(address);
+                if (info != null && isOfThisGroup(info) && !info.leader().isEmpty()) {
                     leader = info.leader();
                 }
             }
         }
+    }
+
+    private boolean isOfThisGroup(MemberInfo server) {
+        RaftGroupId id = group.id();
+        return id != null && id.getUuid().equals(server.group());
     }
 
     /** Raft addresses of all other servers that this one knows. */
@@ -340,22 +421,24 @@ final class Entrance {
     }
 
     private void leaveIfRemoved() {
-        RaftGroupId id = group.id();
-        if (stopped || id == null || group.peers().isEmpty()) {
+        if (stopped || group.id() == null) {
             return;
         }
         for (String address : others()) {
-            MemberInfo info = membership.ask(address, ANSWER_MILLIS);
-            if (info != null
-                    && id.getUuid().equals(info.group())
-                    && info.leads()
-                    && !info.lists(self.getId().toString())) {
-                try {
+            MemberInfo info = roster.whoIsAt(address);
+            try {
+                if (info != null
+                        && isOfThisGroup(info)
+                        && info.leads()
+                        && !info.lists(self.getId().toString())
+                        && !group.peers().isEmpty()
+                        && !Files.exists(entering)
+                        && membership.isExcluded(address, self)) {
                     leave();
-                } catch (IOException e) {
-                    LOG.warn("{} was removed and cannot leave its group yet: {}", config.nodeId(), e.toString());
+                    return;
                 }
-                return;
+            } catch (IOException e) {
+                LOG.debug("it is not certain yet that {} was removed", config.nodeId(), e);
             }
         }
     }
@@ -368,9 +451,11 @@ final class Entrance {
         LOG.info("{} was removed from {}", config.nodeId(), Group.name(shard));
         DurableFile.replace(removed, new byte[0]);
         boolean served = ready;
-        ready = false;
         waitingFor = "this server was removed from the cluster";
+        ready = false;
         group.leave();
+        host.deleteLog(shard);
+        replica.left();
         if (served) {
             workers.execute(this::run);
         }

@@ -85,7 +85,7 @@ final class Erasures {
         }
         boolean purged = !purge.holds(asked.index());
         if (!purged) {
-            purge.eraseSoon();
+            purge.eraseSoon(asked.index());
         }
         return (engine.get().isOverwritten(asked.sequence()) ? OVERWRITTEN : 0) | (purged ? PURGED : 0);
     }
@@ -114,8 +114,7 @@ final class Erasures {
             try {
                 state = group.isSelf(peer)
                         ? state(asked)
-                        : MemberService.erased(
-                                channels.to(peer.getAddress()), peer.getAddress(), asked.encode(), ANSWER_MILLIS)[0];
+                        : MemberService.erased(channels.to(peer), asked.encode(), ANSWER_MILLIS)[0];
             } catch (IOException e) {
                 LOG.debug("{} does not say whether it has erased a value: {}", nodeId, e.toString());
                 return new MemberErasure(nodeId, false, false, false);

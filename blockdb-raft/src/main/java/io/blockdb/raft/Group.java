@@ -4,9 +4,11 @@ import io.blockdb.raft.MemberService.Submitted;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -25,6 +27,7 @@ import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.LifeCycle;
 import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Group {
     private static final long CHANGE_TIMEOUT_MILLIS = 30_000;
-    private static final long TRANSFER_TIMEOUT_MILLIS = 5_000;
+    private static final long TRANSFER_TIMEOUT_MILLIS = 2_000;
     private static final long LOST_MILLIS = 2_000;
 
     /** The version of UUIDs whose bits are free to use (RFC 9562, 5.8). */
@@ -51,6 +54,18 @@ final class Group {
     private final AtomicLong calls = new AtomicLong();
 
     private final int shard;
+
+    /** The group while this process has left it for a time; else null. */
+    private volatile @Nullable RaftGroup suspended;
+
+    private volatile boolean halted;
+    private volatile boolean entering;
+
+    /** Work on the files of a group, while Ratis does not use them. */
+    @FunctionalInterface
+    interface Work {
+        void run() throws IOException;
+    }
 
     Group(int shard) {
         this.shard = shard;
@@ -67,11 +82,17 @@ final class Group {
         return shard == 0 ? "the cluster" : "shard " + shard;
     }
 
-    private RaftGroupId newId() {
+    private RaftGroupId newId(long generation) {
         UUID random = UUID.randomUUID();
         long high = (random.getMostSignificantBits() & ~0xf000L) | (SHARD_VERSION << 12);
         return RaftGroupId.valueOf(
-                shard == 0 ? random : new UUID(high, (random.getLeastSignificantBits() & ~0xffffL) | shard));
+                shard == 0
+                        ? Generation.draw(generation)
+                        : new UUID(high, (random.getLeastSignificantBits() & ~0xffffL) | shard));
+    }
+
+    int shard() {
+        return shard;
     }
 
     void use(RaftServer server) {
@@ -94,6 +115,13 @@ final class Group {
     /** The group's id, or null if this process belongs to none. */
     @Nullable
     RaftGroupId id() {
+        RaftGroup away = suspended;
+        RaftGroupId running = runningId();
+        away = away == null ? suspended : away;
+        return running != null || away == null ? running : away.getGroupId();
+    }
+
+    private @Nullable RaftGroupId runningId() {
         RaftServer server = started;
         for (RaftGroupId id : server == null ? List.<RaftGroupId>of() : server.getGroupIds()) {
             if (shardOf(id) == shard) {
@@ -105,7 +133,7 @@ final class Group {
 
     /** This process's part of the group, or null. */
     RaftServer.@Nullable Division division() {
-        RaftGroupId id = id();
+        RaftGroupId id = runningId();
         try {
             return id == null ? null : server().getDivision(id);
         } catch (IOException leaving) {
@@ -131,16 +159,14 @@ final class Group {
         return division != null && division.getInfo().isLeaderReady();
     }
 
-    /** Raft address of the leader, or null if none is known. */
+    /** The leader, or null if none is known. */
     @Nullable
-    String leader() {
+    RaftPeer leader() {
         RaftServer.Division division = division();
-        if (division == null) {
-            return null;
-        }
-        RaftPeerId leader = division.getInfo().getLeaderId();
-        RaftPeer peer = leader == null ? null : division.getRaftConf().getPeer(leader);
-        return peer == null ? null : peer.getAddress();
+        RaftPeerId leader = division == null ? null : division.getInfo().getLeaderId();
+        return division == null || leader == null
+                ? null
+                : division.getRaftConf().getPeer(leader);
     }
 
     /** Name of the leader, or an empty text if none is known. */
@@ -152,17 +178,34 @@ final class Group {
 
     Collection<RaftPeer> peers() {
         RaftServer.Division division = division();
-        return division == null ? List.of() : division.getRaftConf().getCurrentPeers();
+        if (division != null) {
+            return division.getRaftConf().getCurrentPeers();
+        }
+        RaftGroup away = suspended;
+        return away == null ? List.of() : away.getPeers();
+    }
+
+    /** All members but this process. */
+    List<RaftPeer> others() {
+        return peers().stream().filter(peer -> !isSelf(peer)).toList();
     }
 
     /** The other members if this one leads, else none. */
-    Collection<RaftPeer> followers() {
-        RaftServer server = started;
-        return server == null || !leads()
-                ? List.of()
-                : peers().stream()
-                        .filter(peer -> !peer.getId().equals(server.getId()))
-                        .toList();
+    List<RaftPeer> followers() {
+        return leads() ? others() : List.of();
+    }
+
+    Set<String> names() {
+        return peers().stream().map(peer -> nodeId(peer.getId())).collect(Collectors.toSet());
+    }
+
+    /** The member of a name, or null. */
+    @Nullable
+    RaftPeer find(String nodeId) {
+        return peers().stream()
+                .filter(peer -> nodeId(peer.getId()).equals(nodeId))
+                .findAny()
+                .orElse(null);
     }
 
     /** Appends a proposal to the log, if this member leads. */
@@ -191,33 +234,97 @@ final class Group {
         return reply.isDone() && !submission.isTaken() ? Submitted.NOT_APPENDED : Submitted.UNKNOWN;
     }
 
-    /** Creates a group of this process alone. */
-    void form(RaftPeer self) throws IOException {
-        enter(RaftGroup.valueOf(newId(), self));
+    /** Creates a group of this process alone. Only shard 0 has a {@link Generation}. */
+    void form(RaftPeer self, long generation) throws IOException {
+        enter(RaftGroup.valueOf(newId(generation), self));
     }
 
     /** Stops taking part, and keeps the log, so that this process can go on later. */
-    void suspend() throws IOException {
-        check(server().groupManagement(GroupManagementRequest.newRemove(
-                client, server().getId(), calls.incrementAndGet(), require(), false, false)));
+    synchronized void suspend() throws IOException {
+        RaftServer.Division division = division();
+        if (division != null) {
+            suspended = division.getGroup();
+            prepareClosing();
+            check(server().groupManagement(GroupManagementRequest.newRemove(
+                    client, server().getId(), calls.incrementAndGet(), require(), false, false)));
+        }
     }
 
-    /** Takes part again after {@link #suspend}. */
-    void resume(RaftGroup group) throws IOException {
-        check(server().groupManagement(GroupManagementRequest.newAdd(
-                client, server().getId(), calls.incrementAndGet(), group, false)));
+    /** Takes part again after {@link #suspend}, from what is on the disk. */
+    synchronized void resume() throws IOException {
+        RaftGroup away = suspended;
+        if (away != null && !halted) {
+            check(server().groupManagement(GroupManagementRequest.newAdd(
+                    client, server().getId(), calls.incrementAndGet(), away, false)));
+            suspended = null;
+        }
+    }
+
+    /** Suspends, does some work, and resumes. */
+    synchronized void restart(Work meanwhile) throws IOException {
+        if (id() == null || halted) {
+            return;
+        }
+        suspend();
+        try {
+            meanwhile.run();
+        } finally {
+            resume();
+        }
+    }
+
+    /** Suspends until this process ends. */
+    void halt() throws IOException {
+        halted = true;
+        suspend();
+    }
+
+    boolean isHalted() {
+        return halted;
+    }
+
+    /** Whether Ratis has ended this process's part of the group by itself. */
+    synchronized boolean hasStopped() {
+        RaftServer.Division division = division();
+        return division != null && !division.getInfo().isAlive();
+    }
+
+    /** Has Ratis open new connections to a member. Takes seconds. */
+    void reconnect(RaftPeerId member) {
+        RaftServer server = started;
+        if (server != null) {
+            server.getServerRpc().handleException(member, new IOException("the connection may be dead"), true);
+        }
     }
 
     /** Takes part in a group, whose leader adds this process afterwards. */
     void enter(RaftGroup group) throws IOException {
-        check(server().groupManagement(
-                        GroupManagementRequest.newAdd(client, server().getId(), calls.incrementAndGet(), group, true)));
+        entering = true;
+        try {
+            check(server().groupManagement(GroupManagementRequest.newAdd(
+                    client, server().getId(), calls.incrementAndGet(), group, true)));
+        } finally {
+            entering = false;
+        }
     }
 
-    /** Leaves the group, which has removed this process, and deletes its log. */
-    void leave() throws IOException {
-        check(server().groupManagement(GroupManagementRequest.newRemove(
-                client, server().getId(), calls.incrementAndGet(), require(), true, false)));
+    /** Must precede each end of this process's part of the group. */
+    void prepareClosing() {
+        RaftServer.Division division = division();
+        if (division != null && division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING) {
+            OpenLogFile.prepareClosing(division.getRaftLog());
+        }
+    }
+
+    /** Whether this process's part of the group is suspended, or has not finished starting. */
+    boolean isAway() {
+        return entering || suspended != null;
+    }
+
+    /** Leaves the group, which has removed this process. Its log stays on the disk. */
+    synchronized void leave() throws IOException {
+        suspend();
+        suspended = null;
     }
 
     /** Whether a change of the members is under way. */
@@ -226,8 +333,9 @@ final class Group {
         return division != null && !division.getRaftConf().getPreviousPeers().isEmpty();
     }
 
-    boolean isSelf(RaftPeer peer) throws IOException {
-        return peer.getId().equals(server().getId());
+    boolean isSelf(RaftPeer peer) {
+        RaftServer server = started;
+        return server != null && peer.getId().equals(server.getId());
     }
 
     /** How long ago a follower last answered this member, which leads. */
@@ -292,28 +400,15 @@ final class Group {
                 .build());
     }
 
-    /** Hands the lead to the first of these members that takes it. */
-    void handOver(List<RaftPeer> current) throws IOException {
-        IOException failure = null;
-        for (RaftPeer peer : current) {
-            if (!isSelf(peer) && !isLost(peer)) {
-                try {
-                    check(server().transferLeadership(new TransferLeadershipRequest(
-                            client,
-                            server().getId(),
-                            require(),
-                            calls.incrementAndGet(),
-                            peer.getId(),
-                            TRANSFER_TIMEOUT_MILLIS)));
-                    return;
-                } catch (IOException e) {
-                    failure = e;
-                }
-            }
-        }
-        if (failure != null) {
-            throw failure;
-        }
+    /** Hands the lead to a follower. */
+    void handOver(RaftPeer follower) throws IOException {
+        check(server().transferLeadership(new TransferLeadershipRequest(
+                client,
+                server().getId(),
+                require(),
+                calls.incrementAndGet(),
+                follower.getId(),
+                TRANSFER_TIMEOUT_MILLIS)));
     }
 
     /** Syncs the ledger as far as the log was applied, and lets Ratis delete what comes before. */

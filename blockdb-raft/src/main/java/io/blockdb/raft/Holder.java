@@ -14,7 +14,7 @@ interface Holder {
     /** Finishes the requests of its replica, leaves the group of the shard, and deletes the replica. */
     void retire(int shard) throws IOException;
 
-    /** Deletes its replica of a shard, if the leader confirms that it is no member. */
+    /** Deletes its replica of a shard, if its group has committed that this server is no member. */
     void delete(int shard, String leaderAddress) throws IOException;
 
     /** Removes another server from the group of a shard. */
@@ -22,4 +22,11 @@ interface Holder {
 
     /** Hands the lead of a shard to another member. */
     void handOver(int shard, String nodeId) throws IOException;
+
+    /**
+     * The transactions that are committed in its replica of a shard, and that another shard has lost.
+     *
+     * @param entries how many entries each shard has
+     */
+    List<String> brokenTransactions(int shard, List<Long> entries) throws IOException;
 }

@@ -13,7 +13,6 @@ import io.blockdb.db.Proposal;
 import io.blockdb.io.Environment.Clock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,7 +43,6 @@ import org.apache.ratis.statemachine.StateMachineStorage;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
-import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,6 +71,11 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** A proposal up to this size is read sooner than another thread wakes up. */
     private static final int SMALL_BYTES = 8 << 10;
 
+    /** Ratis keeps an entry until it is applied, and this class its bytes and its batches. */
+    private static final int COPIES = 3;
+
+    private static final int ENTRY_OVERHEAD_BYTES = 1 << 10;
+
     /** Pause before an entry that could not be applied is tried again. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -84,23 +87,25 @@ final class LedgerStateMachine extends BaseStateMachine {
         /** The log was applied up to an entry. No entry of an earlier term follows. */
         void reached(long term, long index);
 
-        /** The ledger has got the block of an entry from another member, so the outcomes of the entry are not known. */
+        /** An entry is not applied now, such as because its block comes from another member. Its outcomes are not known. */
         void skipped();
 
-        /** The last of this member's first {@code blocks} blocks differs from the leader's. */
-        void differs(long blocks);
+        /** A block of this member differs from the leader's. */
+        void differs();
 
         /**
-         * An entry cannot be applied now, and nothing was changed. Returns whether this member tries again; if not, it leaves its
+         * An entry cannot be applied now, and nothing was changed. Returns whether this member tries again; if not, it must leave its
          * group, and {@link #failed} is not called.
+         *
+         * @param backlogBytes the memory of the entries that have arrived since the first attempt
          */
-        boolean delayed(IOException cause);
+        boolean delayed(IOException cause, long backlogBytes);
 
         /** An entry can never be applied, or the Raft log cannot be written: this member has left its group. */
         void failed(Throwable cause);
 
-        /** Ratis asks for the blocks that its log does not hold any more; returns the point that was reached. */
-        AppliedPoint catchUp(String leaderAddress) throws IOException;
+        /** The leader's log does not reach back to what this member needs next: see {@link Refill}. */
+        void needsBlocks(String leaderAddress);
     }
 
     private final Engine engine;
@@ -123,8 +128,20 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** Where the newest erasure was applied, or a later point; null if nothing was ever erased. */
     private volatile @Nullable AppliedPoint erased;
 
-    @GuardedBy("lock")
-    private @Nullable AppliedPoint applied;
+    /** Changed under {@link #lock}. */
+    private volatile @Nullable AppliedPoint applied;
+
+    /** Whether blocks are fetched instead. Then nothing is applied any more, and another state machine follows. */
+    private volatile boolean awaitsBlocks;
+
+    /**
+     * Whether this member leaves its group because it cannot apply an entry. All entries are then skipped until another
+     * state machine follows. An exception would not do: Ratis never ends if it gets one while it closes.
+     */
+    private volatile boolean abandoned;
+
+    /** The memory of all entries that have arrived. */
+    private final AtomicLong arrivedBytes = new AtomicLong();
 
     /** Hashes of the newest blocks, by the number of blocks up to them. */
     @GuardedBy("lock")
@@ -140,8 +157,11 @@ final class LedgerStateMachine extends BaseStateMachine {
     /**
      * @param directory where {@link AppliedPoint} is kept
      * @param decoders reads and hashes proposals before they are applied
+     * @param awaitsBlocks whether a transfer of blocks has not ended
      */
-    LedgerStateMachine(Engine engine, Clock clock, Path directory, Executor decoders, Listener listener) {
+    LedgerStateMachine(
+            Engine engine, Clock clock, Path directory, Executor decoders, Listener listener, boolean awaitsBlocks) {
+        this.awaitsBlocks = awaitsBlocks;
         this.engine = engine;
         this.clock = clock;
         this.directory = directory;
@@ -156,26 +176,23 @@ final class LedgerStateMachine extends BaseStateMachine {
         super.initialize(server, groupId, storage);
         group = groupId;
         LogFiles.cutTornEntry(storage, directory);
-        synchronized (lock) {
-            AppliedPoint point = load();
-            if (point != null) {
-                LogFiles.moveAsideIfBehind(storage, point.index(), directory);
-            }
+        AppliedPoint point = load();
+        if (point != null) {
+            LogFiles.deleteUnlessItLeadsTo(storage, point);
         }
         getLifeCycle().startAndTransition(() -> {
             synchronized (lock) {
-                set(load());
+                set(point);
             }
         });
     }
 
     /** The newer of the recorded point and the ledger's head, which is synced then. */
-    @GuardedBy("lock")
     private @Nullable AppliedPoint load() throws IOException {
         RaftGroupId id = group();
         AppliedPoint recorded = AppliedPoint.read(directory, id);
         LedgerPoint head = engine.head();
-        TermIndex ofHead = head == null ? null : termIndex(head.position());
+        TermIndex ofHead = head == null ? null : Positions.termIndex(group(), head.position());
         if (recorded != null && (head == null || head.blocks() < recorded.blocks())) {
             throw new IOException("the ledger has " + (head == null ? 0 : head.blocks()) + " blocks, but "
                     + recorded.blocks() + " were applied: blocks were lost. Restore this member from a backup, or"
@@ -210,22 +227,6 @@ final class LedgerStateMachine extends BaseStateMachine {
             throw new IllegalStateException("the state machine was not initialized");
         }
         return id;
-    }
-
-    private Position position(long term, long index) {
-        return Position.of(ByteBuffer.allocate(Position.LENGTH)
-                .put(group().toByteString().toByteArray())
-                .putLong(term)
-                .putLong(index)
-                .array());
-    }
-
-    /** Term and index of a block's entry, or null if the block was not made by this group. */
-    private @Nullable TermIndex termIndex(Position position) {
-        ByteBuffer bytes = ByteBuffer.wrap(position.toBytes());
-        long term = bytes.getLong(16);
-        long index = bytes.getLong(24);
-        return position(term, index).equals(position) ? TermIndex.valueOf(term, index) : null;
     }
 
     // ---- Proposals
@@ -269,6 +270,7 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** On a follower, when the entry is appended and not yet committed. */
     @Override
     public TransactionContext startTransaction(LogEntryProto entry, RaftPeerRole role) {
+        arrivedBytes.addAndGet((long) COPIES * entry.getSerializedSize() + ENTRY_OVERHEAD_BYTES);
         return TransactionContext.newBuilder()
                 .setStateMachine(this)
                 .setLogEntry(entry)
@@ -295,8 +297,6 @@ final class LedgerStateMachine extends BaseStateMachine {
                 throw e;
             }
             applyWhenPossible((Decoded) decoded, entry);
-        } catch (DelayedException e) {
-            throw e;
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("entry {} of the Raft log cannot be applied; this member leaves its group", entry.getIndex(), e);
             listener.failed(e);
@@ -305,30 +305,22 @@ final class LedgerStateMachine extends BaseStateMachine {
 
         bytesSinceSnapshot.addAndGet(
                 entry.getStateMachineLogEntry().getLogData().size());
-        listener.reached(entry.getTerm(), entry.getIndex());
+        tellReached(entry.getTerm(), entry.getIndex());
         return CompletableFuture.completedFuture(Message.EMPTY);
-    }
-
-    /** Ends this member's part in the group. It applies the same entry when it takes part again. */
-    private static final class DelayedException extends IllegalStateException {
-        private static final long serialVersionUID = 1L;
-
-        DelayedException(long index, IOException cause) {
-            super("entry " + index + " cannot be applied now", cause);
-        }
     }
 
     /** Applies an entry, and waits while this machine cannot store it. Tells the listener the result. */
     private void applyWhenPossible(Decoded proposal, LogEntryProto entry) throws IOException {
         List<Batch> batches = proposal.head.term() == entry.getTerm() ? batches(proposal) : null;
-        Position position = position(entry.getTerm(), entry.getIndex());
+        Position position = Positions.of(group(), entry.getTerm(), entry.getIndex());
+        long arrivedBefore = arrivedBytes.get();
         for (; ; ) {
             try {
                 boolean fetched;
                 Applied done;
                 synchronized (lock) {
                     long newestErasure = engine.newestErasure();
-                    fetched = entry.getIndex() <= indexOfHead();
+                    fetched = skipsAll() || entry.getIndex() <= indexOfHead();
                     done = batches == null || fetched ? null : apply(proposal.head, batches, position);
                     reached(entry.getTerm(), entry.getIndex());
                     if (fetched ? engine.hasErasures() : engine.newestErasure() != newestErasure) {
@@ -347,12 +339,17 @@ final class LedgerStateMachine extends BaseStateMachine {
                         || engine.appliedPosition().equals(position)) {
                     throw e;
                 }
-                if (!listener.delayed(e)) {
-                    throw new DelayedException(entry.getIndex(), e);
+                if (!listener.delayed(e, arrivedBytes.get() - arrivedBefore)) {
+                    abandoned = true;
+                    continue;
                 }
             }
             LockSupport.parkNanos(RETRY_NANOS);
         }
+    }
+
+    private boolean skipsAll() {
+        return awaitsBlocks || abandoned;
     }
 
     private static List<Batch> batches(Decoded proposal) throws IOException {
@@ -386,14 +383,14 @@ final class LedgerStateMachine extends BaseStateMachine {
     private void compareWithLeader(ProposalHead proposal) {
         Hash own = recent.get(proposal.blocks());
         if (own != null && !own.equals(proposal.lastHash())) {
-            listener.differs(proposal.blocks());
+            listener.differs();
         }
     }
 
     @GuardedBy("lock")
     private void reached(long term, long index) {
         LedgerPoint head = engine.head();
-        if (index >= indexOfHead()) {
+        if (!skipsAll() && index >= indexOfHead()) {
             applied = new AppliedPoint(term, index, head == null ? 0 : head.blocks());
         }
         updateLastAppliedTermIndex(term, index);
@@ -405,7 +402,7 @@ final class LedgerStateMachine extends BaseStateMachine {
      */
     private long indexOfHead() {
         LedgerPoint head = engine.head();
-        TermIndex entry = head == null ? null : termIndex(head.position());
+        TermIndex entry = head == null ? null : Positions.termIndex(group(), head.position());
         return entry == null ? -1 : entry.getIndex();
     }
 
@@ -416,7 +413,13 @@ final class LedgerStateMachine extends BaseStateMachine {
             super.notifyTermIndexUpdated(term, index);
             reached(term, index);
         }
-        listener.reached(term, index);
+        tellReached(term, index);
+    }
+
+    private void tellReached(long term, long index) {
+        if (!skipsAll()) {
+            listener.reached(term, index);
+        }
     }
 
     @Override
@@ -456,9 +459,7 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** How far the log was applied, and the ledger with it; null before the first entry. */
     @Nullable
     AppliedPoint applied() {
-        synchronized (lock) {
-            return applied;
-        }
+        return applied;
     }
 
     /** No entry after this point holds an erased value; null if nothing was ever erased. */
@@ -523,47 +524,26 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     // ---- Catching up
 
-    /** The leader's log does not reach back to what this member needs next: fetches blocks instead. */
+    /** The future never completes: {@link Refill} replaces this state machine. Until then Ratis takes no entries. */
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
         String leader = role.getFollowerInfo().getLeaderInfo().getId().getAddress();
         LOG.debug("the leader's log begins at {}: fetching blocks from {}", firstInLog, leader);
-        return CompletableFuture.supplyAsync(() -> {
-            try {
-                AppliedPoint point = listener.catchUp(leader);
-                return TermIndex.valueOf(point.term(), point.index());
-            } catch (IOException e) {
-                LOG.warn("blocks could not be fetched from {}; Ratis asks again: {}", leader, e.toString());
-                throw new UncheckedIOException(e);
-            }
-        });
+        awaitsBlocks = true;
+        listener.needsBlocks(leader);
+        return new CompletableFuture<>();
     }
 
-    /** Appends what a member sends, while no entry is applied. */
-    void append(BlockAppender appender) throws IOException {
+    boolean awaitsBlocks() {
+        return awaitsBlocks;
+    }
+
+    /** Waits for an entry that is being applied, after which none is. Returns how far the log was applied. */
+    @Nullable
+    AppliedPoint stopApplying() {
         synchronized (lock) {
-            appender.appendTo(engine);
+            awaitsBlocks = true;
+            return applied;
         }
-    }
-
-    /** Appends a block. */
-    @FunctionalInterface
-    interface BlockAppender {
-        void appendTo(Engine engine) throws IOException;
-    }
-
-    @Override
-    public void pause() {
-        getLifeCycle().transition(LifeCycle.State.PAUSING);
-        getLifeCycle().transition(LifeCycle.State.PAUSED);
-    }
-
-    @Override
-    public void reinitialize() throws IOException {
-        synchronized (lock) {
-            set(load());
-        }
-        getLifeCycle().transition(LifeCycle.State.STARTING);
-        getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 }

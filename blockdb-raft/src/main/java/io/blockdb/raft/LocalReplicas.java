@@ -22,6 +22,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.util.FileUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,9 +33,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: any thread. Replicas come and go one at a time.
  */
-final class LocalReplicas implements Holder {
+final class LocalReplicas implements Holder, RaftMember.Founder {
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
-    private static final long ANSWER_MILLIS = 2_000;
+    private static final long ANSWER_MILLIS = 5_000;
 
     /** Requests that have found the replica a moment ago get this long to begin. */
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -43,13 +44,15 @@ final class LocalReplicas implements Holder {
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final RaftHost host;
+    private final ShardFormation formation;
     private final Path root;
     private final Path deleted;
     private final Set<Integer> leaving = ConcurrentHashMap.newKeySet();
     private final AtomicIntegerArray inUse = new AtomicIntegerArray(ShardLayout.SHARDS_MAX);
     private volatile boolean stopping;
 
-    LocalReplicas(RaftHost host) {
+    LocalReplicas(RaftHost host, Calls calls) {
+        this.formation = new ShardFormation(host, calls, this);
         this.host = host;
         this.root = host.config.directory().resolve("shards");
         this.deleted = root.resolve("deleted");
@@ -97,31 +100,33 @@ final class LocalReplicas implements Holder {
     }
 
     private RaftMember open(int shard) throws IOException {
-        return host.add(
-                shard, new RaftMember(host, shard, host.config.at(directory(shard), options(shard)), this::found));
+        return host.add(shard, new RaftMember(host, shard, host.config.at(directory(shard), options(shard)), this));
     }
 
-    /**
-     * The server that forms the cluster has all ledgers, new or from a backup, and forms their groups. No other server ever
-     * does, so a shard whose members are away is never replaced by an empty one.
-     */
-    private synchronized void found(RaftMember first) throws IOException {
+    @Override
+    public synchronized void found(RaftMember first) throws IOException {
+        requireRunning();
         if (first.openDatabase().shard().layout() == null) {
             first.whileClosed(closed -> createLedgers());
         }
         for (int shard = 1; shard < host.settings.shards(); shard++) {
-            if (!Files.exists(directory(shard))) {
-                throw new IOException(directory(shard)
-                        + " is missing, and the server that forms a cluster needs all shards. Restore a backup");
+            if (host.member(shard) == null && Files.exists(directory(shard))) {
+                open(shard);
             }
         }
-        for (int shard = 1; shard < host.settings.shards() && !stopping; shard++) {
-            RaftMember member = host.member(shard) == null ? open(shard) : require(shard);
-            if (member.group().id() == null) {
-                member.entrance().form();
-            }
-        }
+        formation.complete(first);
         requireRunning();
+    }
+
+    @Override
+    public synchronized void assist() throws IOException {
+        requireRunning();
+        formation.assist();
+    }
+
+    @Override
+    public List<String> brokenTransactions(int shard, List<Long> entries) throws IOException {
+        return require(shard).openDatabase().shard().brokenTransactions(entries);
     }
 
     /** Shard 0 gets the layout last, so the next start repeats this after a crash. */
@@ -174,6 +179,11 @@ final class LocalReplicas implements Holder {
         return stopping || leaving.contains(shard) ? "the replica is being closed" : member.waitingFor();
     }
 
+    /** Whether a replica is about to move away. */
+    boolean isLeaving(int shard) {
+        return leaving.contains(shard);
+    }
+
     @Override
     public List<ReplicaStatus> replicas() {
         List<ReplicaStatus> all = new ArrayList<>();
@@ -190,6 +200,7 @@ final class LocalReplicas implements Holder {
         BlockDb database = member.openDatabase();
         LedgerPoint head = database.engine().head();
         String problem = problem(shard, member);
+        problem = problem.isEmpty() ? member.problem() : problem;
         int open = 0;
         try {
             open = problem.isEmpty()
@@ -220,7 +231,11 @@ final class LocalReplicas implements Holder {
         requireRunning();
         if (host.member(shard) == null) {
             // A member without its votes must be removed before it joins under the same id.
-            requireOutside(shard, leaderAddress);
+            MemberInfo leader =
+                    MemberService.confirm(new Channels(host.channels, shard).to(leaderAddress), ANSWER_MILLIS);
+            if (leader.lists(host.self().getId().toString())) {
+                throw stillMember(shard);
+            }
             open(shard);
         }
         require(shard).entrance().invite(leaderAddress);
@@ -244,8 +259,11 @@ final class LocalReplicas implements Holder {
 
     @Override
     public synchronized void delete(int shard, String leaderAddress) throws IOException {
-        if (serving(shard) == null) {
-            requireOutside(shard, leaderAddress);
+        RaftMember member = host.member(shard);
+        if (member != null && serving(shard) == null) {
+            if (!member.membership().isExcluded(leaderAddress, host.self())) {
+                throw stillMember(shard);
+            }
             discard(shard);
         }
     }
@@ -267,13 +285,8 @@ final class LocalReplicas implements Holder {
         LOG.info("shard {} has moved away from {}", shard, host.config.nodeId());
     }
 
-    private void requireOutside(int shard, String leaderAddress) throws IOException {
-        MemberInfo leader =
-                MemberService.info(new Channels(host.channels, shard).to(leaderAddress), leaderAddress, ANSWER_MILLIS);
-        if (!leader.leads() || leader.lists(host.self().getId().toString())) {
-            throw new IOException(leader.nodeId() + " does not confirm that " + host.config.nodeId()
-                    + " is no member of shard " + shard);
-        }
+    private IOException stillMember(int shard) {
+        return new IOException(host.config.nodeId() + " is still a member of shard " + shard);
     }
 
     @Override
@@ -284,9 +297,10 @@ final class LocalReplicas implements Holder {
     @Override
     public void handOver(int shard, String nodeId) throws IOException {
         Group group = require(shard).group();
-        group.handOver(group.followers().stream()
-                .filter(peer -> Group.nodeId(peer.getId()).equals(nodeId))
-                .toList());
+        RaftPeer next = group.find(nodeId);
+        if (next != null && group.followers().contains(next) && !group.isLost(next)) {
+            group.handOver(next);
+        }
     }
 
     private RaftMember require(int shard) throws NotServedException {

@@ -3,7 +3,13 @@ package io.blockdb.raft;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
@@ -12,7 +18,10 @@ import org.apache.ratis.util.SizeInBytes;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The files of the Raft log. */
+/**
+ * The files of the Raft logs. Each group has a directory that is named by its id. Its folder {@code current} has the files
+ * {@code log_FIRST-LAST}, and the one that is being written, {@code log_inprogress_FIRST}.
+ */
 final class LogFiles {
     private static final Logger LOG = LoggerFactory.getLogger(LogFiles.class);
     private static final SizeInBytes ENTRY_MAX = SizeInBytes.valueOf(RaftSettings.ENTRY_MAX);
@@ -27,9 +36,46 @@ final class LogFiles {
         }
         return new IOException(
                 "Raft does not start: " + cause.getMessage() + ". If a file in " + directory + " is damaged and the"
-                        + " other members have a leader, move that directory away and start again with --peers or"
-                        + " --join. This server then keeps its ledger and joins again",
+                        + " other members have a leader, run 'blockdb-cli -d " + directory.getParent()
+                        + " cluster recover --rejoin' and start again. This server then keeps its ledger and joins again",
                 failure);
+    }
+
+    /** The directories of all groups in a directory. */
+    static List<Path> all(Path groups) throws IOException {
+        return LogCopies.list(groups, "????????-????-????-????-????????????");
+    }
+
+    static List<Path> ofShard(Path groups, int shard) throws IOException {
+        return all(groups).stream()
+                .filter(log -> Group.shardOf(groupOf(log)) == shard)
+                .toList();
+    }
+
+    static RaftGroupId groupOf(Path log) {
+        return RaftGroupId.valueOf(UUID.fromString(String.valueOf(log.getFileName())));
+    }
+
+    /** The files of a group's log, in their order. */
+    static List<LogSegmentPath> segments(Path log) throws IOException {
+        return LogCopies.list(log.resolve("current"), "log_*").stream()
+                .map(LogSegmentPath::matchLogSegment)
+                .filter(Objects::nonNull)
+                .sorted(Comparator.comparingLong(LogFiles::firstIndex))
+                .toList();
+    }
+
+    /** The entries of one file. */
+    static List<LogEntryProto> read(LogSegmentPath file) throws IOException {
+        List<LogEntryProto> entries = new ArrayList<>();
+        LogSegment.readSegmentFile(
+                file.getPath().toFile(),
+                file.getStartEnd(),
+                ENTRY_MAX,
+                RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION,
+                null,
+                entries::add);
+        return entries;
     }
 
     /** Cuts off an entry that was not written to its end. */
@@ -41,61 +87,39 @@ final class LogFiles {
         }
     }
 
-    private static boolean isOpen(LogSegmentPath file) {
+    static boolean isOpen(LogSegmentPath file) {
         return file.getPath().getFileName().toString().contains("inprogress");
     }
 
     /**
-     * Moves the log aside if it ends before an index that was applied. The ledger then holds all that the log holds, but Ratis would
-     * refuse every further entry because of the gap. The files of votes and members stay.
+     * Deletes the log if it does not lead to a point that the ledger has reached, as after a transfer of blocks. If it ends
+     * before, Ratis would refuse every further entry because of the gap. If it has another entry there, that one and all
+     * later ones were never committed. The files of votes and members stay.
      */
-    static void moveAsideIfBehind(RaftStorage storage, long appliedIndex, Path directory) throws IOException {
+    static void deleteUnlessItLeadsTo(RaftStorage storage, AppliedPoint point) throws IOException {
         List<LogSegmentPath> files = LogSegmentPath.getLogSegmentPaths(storage);
-        if (files.isEmpty() || lastIndex(files.get(files.size() - 1)) >= appliedIndex) {
+        List<LogSegmentPath> before =
+                files.stream().filter(file -> firstIndex(file) <= point.index()).toList();
+        if (before.isEmpty()
+                || read(before.get(before.size() - 1)).stream()
+                        .anyMatch(entry -> entry.getIndex() == point.index() && entry.getTerm() == point.term())) {
             return;
         }
-        Path aside = Files.createTempDirectory(directory, "log-behind-ledger-");
-        for (LogSegmentPath file : files) {
-            Files.move(file.getPath(), aside.resolve(file.getPath().getFileName()));
+        // From the end, so that a crash leaves a log without gaps.
+        for (int i = files.size() - 1; i >= 0; i--) {
+            Files.delete(files.get(i).getPath());
         }
-        LOG.warn(
-                "the Raft log ended before entry {}, which the ledger holds; its {} files were moved to {}",
-                appliedIndex,
-                files.size(),
-                aside);
+        LOG.info("the ledger is ahead of the Raft log, which begins again after entry {}", point.index());
     }
 
     /** Whether a file of the log may have an entry at or before an index. */
-    static boolean haveEntryUpTo(RaftStorage storage, long index) {
-        try {
-            List<LogSegmentPath> files = LogSegmentPath.getLogSegmentPaths(storage);
-            return !files.isEmpty() && firstIndex(files.get(0)) <= index;
-        } catch (IOException e) {
-            LOG.warn("the files of the Raft log cannot be listed: {}", e.toString());
-            return true;
-        }
+    static boolean haveEntryUpTo(RaftStorage storage, long index) throws IOException {
+        List<LogSegmentPath> files = LogSegmentPath.getLogSegmentPaths(storage);
+        return !files.isEmpty() && firstIndex(files.get(0)) <= index;
     }
 
     private static long firstIndex(LogSegmentPath file) {
         String name = file.getPath().getFileName().toString();
         return Long.parseLong(name.substring(name.lastIndexOf('_') + 1).split("-", -1)[0]);
-    }
-
-    /** The last index of a file named {@code log_FIRST-LAST}, or of one that is being written, {@code log_inprogress_FIRST}. */
-    private static long lastIndex(LogSegmentPath file) throws IOException {
-        String name = file.getPath().getFileName().toString();
-        String number = name.substring(Math.max(name.lastIndexOf('_'), name.lastIndexOf('-')) + 1);
-        if (!isOpen(file)) {
-            return Long.parseLong(number);
-        }
-        long[] last = {Long.parseLong(number) - 1};
-        LogSegment.readSegmentFile(
-                file.getPath().toFile(),
-                file.getStartEnd(),
-                ENTRY_MAX,
-                RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION,
-                null,
-                entry -> last[0] = entry.getIndex());
-        return last[0];
     }
 }

@@ -8,7 +8,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -36,16 +35,23 @@ final class LogPurge {
     private final Group group;
     private final Proposer proposer;
     private final Supplier<@Nullable LedgerStateMachine> stateMachine;
+    private final LogCopies copies;
     private final Executor workers;
     private final AtomicBoolean running = new AtomicBoolean();
 
     private long purgedIndex;
     private long purgedAt = System.nanoTime();
 
-    LogPurge(Group group, Proposer proposer, Supplier<@Nullable LedgerStateMachine> stateMachine, Executor workers) {
+    LogPurge(
+            Group group,
+            Proposer proposer,
+            Supplier<@Nullable LedgerStateMachine> stateMachine,
+            LogCopies copies,
+            Executor workers) {
         this.group = group;
         this.proposer = proposer;
         this.stateMachine = stateMachine;
+        this.copies = copies;
         this.workers = workers;
     }
 
@@ -63,7 +69,7 @@ final class LogPurge {
             purgedAt = System.nanoTime();
             start(group::compactLog);
         } else {
-            eraseSoon();
+            eraseSoon(-1);
         }
     }
 
@@ -73,14 +79,21 @@ final class LogPurge {
         return erased != null && holds(erased.index());
     }
 
-    /** Whether the log has, or its files have, an entry at or before an index. */
+    /** Whether the log, its files or a copy of them may have an entry at or before an index. */
     boolean holds(long index) {
         RaftServer.Division division = group.division();
         if (division == null) {
-            return false;
+            return group.id() != null;
         }
         long start = division.getRaftLog().getStartIndex();
-        return (start >= 0 && start <= index) || LogFiles.haveEntryUpTo(division.getRaftStorage(), index);
+        try {
+            return (start >= 0 && start <= index)
+                    || LogFiles.haveEntryUpTo(division.getRaftStorage(), index)
+                    || copies.exist();
+        } catch (IOException e) {
+            LOG.warn("the files of the Raft log cannot be listed: {}", e.toString());
+            return true;
+        }
     }
 
     /** As {@link LedgerStateMachine#erased}. */
@@ -90,10 +103,17 @@ final class LogPurge {
         return machine == null ? null : machine.erased();
     }
 
-    /** Begins to delete erased values from the log, if it holds any; returns at once. */
-    void eraseSoon() {
-        if (!running.get() && holdsErased()) {
-            start(this::erase);
+    /**
+     * Begins to delete erased values from the log, if it holds any; returns at once.
+     *
+     * @param asked an applied entry up to which another member wants the log gone. One that has restarted or joined does
+     *     not know where the erasure was, and names a later entry
+     */
+    void eraseSoon(long asked) {
+        AppliedPoint erased = erased();
+        long index = Math.max(asked, erased == null ? -1 : erased.index());
+        if (!running.get() && index >= 0 && holds(index)) {
+            start(() -> erase(index));
         }
     }
 
@@ -117,14 +137,14 @@ final class LogPurge {
         });
     }
 
-    private void erase() throws IOException {
+    private void erase(long index) throws IOException {
         RaftServer.Division division = group.division();
-        AppliedPoint erased = erased();
         LedgerStateMachine machine = stateMachine.get();
-        if (division == null || erased == null || machine == null) {
+        if (division == null || machine == null) {
             return;
         }
-        OpenLogFile.close(division.getRaftLog(), erased.index());
+        copies.deleteAll();
+        OpenLogFile.close(division.getRaftLog(), index);
         // Appends an entry, so that the log does not become empty.
         proposer.proposeNothing().join();
         AppliedPoint reached = machine.applied();
@@ -134,7 +154,7 @@ final class LogPurge {
     }
 
     /** Waits until the members that answer have the log up to an index. Those that lack it would have to fetch blocks. */
-    private boolean othersReach(long index) throws IOException {
+    private boolean othersReach(long index) {
         long begin = System.nanoTime();
         while (isAnyBehind(index)) {
             if (System.nanoTime() - begin > OTHERS_NANOS) {
@@ -145,17 +165,12 @@ final class LogPurge {
         return true;
     }
 
-    private boolean isAnyBehind(long index) throws IOException {
+    private boolean isAnyBehind(long index) {
         RaftServer.Division division = group.division();
         if (division == null || !division.getInfo().isLeader()) {
             return false;
         }
-        long lost = 0;
-        for (RaftPeer peer : group.peers()) {
-            if (!group.isSelf(peer) && group.isLost(peer)) {
-                lost++;
-            }
-        }
+        long lost = group.others().stream().filter(group::isLost).count();
         long[] others = division.getInfo().getFollowerMatchIndices();
         return Arrays.stream(others).filter(match -> match < index).count() > lost;
     }

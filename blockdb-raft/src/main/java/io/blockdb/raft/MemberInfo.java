@@ -7,10 +7,15 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
+import io.blockdb.raft.ReplicaStatus.Voter;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param time its clock, in microseconds since the Unix epoch
  * @param holdsErased whether its ledger or Raft log may still hold a value whose erasure it has applied
  * @param erasedBlocks a member with at least this many blocks has applied all erasures that this one knows
+ * @param details what older releases do not say
  */
 record MemberInfo(
         String nodeId,
@@ -46,22 +52,53 @@ record MemberInfo(
         String lastHash,
         long time,
         boolean holdsErased,
-        long erasedBlocks) {
+        long erasedBlocks,
+        Details details) {
     private static final int VERSION = 1;
 
+    /**
+     * The end of the message, which older releases do not read. It is encoded by {@link Wire}, so it never changes.
+     *
+     * @param peerId its id in Raft
+     * @param problem why it does not serve or is not up to date; empty if it is well
+     * @param canLead whether it would keep the lead if it got it
+     * @param canSign whether it has a key that verifiers can follow
+     * @param voters the members of its group
+     * @param appliedIndex how far it has applied the log; -1 if it has not
+     * @param appliedBlocks how many blocks it had then
+     * @param entries how many entries its ledger has
+     * @param supersededBy the newer {@link Generation} that it has met; -1 for none
+     * @param former its log from before a recovery, or null
+     */
+    record Details(
+            String peerId,
+            String problem,
+            boolean canLead,
+            boolean canSign,
+            List<Voter> voters,
+            long appliedIndex,
+            long appliedBlocks,
+            long entries,
+            long supersededBy,
+            FormerLog.@Nullable End former) {
+        static final Details UNKNOWN = new Details("", "", true, true, List.of(), -1, 0, 0, -1, null);
+    }
+
     /** What this member says now. */
-    static MemberInfo of(MemberConfig config, Group group, Engine engine, LogPurge purge) {
+    static MemberInfo of(MemberConfig config, Group group, Engine engine, LogPurge purge, Details details) {
         LedgerPoint head = engine.head();
         RaftServer.Division division = group.division();
         AppliedPoint erased = purge.erased();
+        RaftGroupId id = group.id();
+        RaftPeer leader = group.leader();
         return new MemberInfo(
                 config.nodeId(),
                 config.raftAddress(),
                 config.httpAddress(),
-                division == null ? null : division.getGroup().getGroupId().getUuid(),
+                id == null ? null : id.getUuid(),
                 // Ratis has no role for a moment while it starts.
                 division == null ? "" : Objects.toString(division.getInfo().getCurrentRole(), ""),
-                Objects.toString(group.leader(), ""),
+                leader == null ? "" : leader.getAddress(),
                 group.term(),
                 group.peers().stream().map(peer -> peer.getId().toString()).collect(Collectors.joining(" ")),
                 Objects.toString(engine.ledgerId(), ""),
@@ -69,7 +106,15 @@ record MemberInfo(
                 head == null ? "" : head.lastHash().toString(),
                 config.options().environment().clock().micros(),
                 engine.pendingErasures() > 0 || purge.holdsErased(),
-                erased == null ? 0 : erased.blocks());
+                erased == null ? 0 : erased.blocks(),
+                details);
+    }
+
+    /** Whether it is a member, and not another server at its address. An older release tells only its name. */
+    boolean is(RaftPeerId member) {
+        return details.peerId().isEmpty()
+                ? nodeId.equals(Group.nodeId(member))
+                : details.peerId().equals(member.toString());
     }
 
     /** Whether it leads its group. */
@@ -80,6 +125,14 @@ record MemberInfo(
     /** Whether its group has a member of an id. */
     boolean lists(String peerId) {
         return List.of(members.split(" ", -1)).contains(peerId);
+    }
+
+    /** The names of the members of its group. */
+    List<String> names() {
+        return Stream.of(members.split(" ", -1))
+                .filter(id -> !id.isEmpty())
+                .map(id -> Group.nodeId(RaftPeerId.valueOf(id)))
+                .toList();
     }
 
     byte[] encode() {
@@ -98,6 +151,7 @@ record MemberInfo(
         out.i64(time);
         out.u8(holdsErased ? 1 : 0);
         out.i64(erasedBlocks);
+        Wire.write(out, Details.class, details);
         return out.toBytes();
     }
 
@@ -125,7 +179,10 @@ record MemberInfo(
                 text(in),
                 in.i64(),
                 in.u8() != 0,
-                in.i64());
+                in.i64(),
+                in.remaining() > 0 && Wire.read(in, Details.class) instanceof Details details
+                        ? details
+                        : Details.UNKNOWN);
     }
 
     private static void text(ByteWriter out, String text) {

@@ -1,19 +1,33 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Operation;
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.MalformedException;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftPeer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives this member a signing key of its own. An ordinary write adds it to the ledger; then another member, whose key is older, signs
- * a checkpoint that covers this write. Whoever trusts the older key can follow to the new one.
+ * Keeps the ledger's active keys equal to its members: each member has a key of its own, and nobody else has one.
  *
- * <p>Threading: one thread at a time.
+ * <p>An ordinary write adds a member's key to the ledger. Then another member, whose key is older, signs a checkpoint that
+ * covers this write. Whoever trusts the older key can follow to the new one.
+ *
+ * <p>Threading: any thread.
  */
 final class MemberKeys {
     private static final Logger LOG = LoggerFactory.getLogger(MemberKeys.class);
@@ -21,59 +35,187 @@ final class MemberKeys {
     /** Signing may read back what was never signed before. */
     private static final long SIGN_MILLIS = 60_000;
 
+    private static final long ANSWER_MILLIS = 2_000;
+    private static final long REVIEW_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** The servers of a new generation join one after the other. Each keeps its key if it comes within this time. */
+    private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(60);
+
     private final Group group;
     private final Channels channels;
+    private final Roster roster;
     private final Supplier<BlockDb> database;
-    private volatile boolean done;
-    private String problem = "";
+    private final KeyFiles files;
 
-    MemberKeys(Group group, Channels channels, Supplier<BlockDb> database) {
+    private volatile boolean done;
+    private volatile boolean settled;
+    private String problem = "";
+    private long reviewedAt = System.nanoTime();
+
+    /** Since when the node of a key has not been a member, by the id of the key. */
+    private Map<String, Long> absentSince = Map.of();
+
+    MemberKeys(Group group, Channels channels, Roster roster, Supplier<BlockDb> database, KeyFiles files) {
         this.group = group;
         this.channels = channels;
+        this.roster = roster;
         this.database = database;
+        this.files = files;
     }
 
-    boolean isDone() {
+    /** Whether this member has a key that verifiers can follow. */
+    boolean canSign() {
         return done;
     }
 
-    /** Takes the next steps; to be called again until this member can sign. */
-    synchronized void prepare() {
-        if (done) {
-            return;
+    /** Whether this member can sign, or no other member can help it to. Until then it needs the others. */
+    boolean isSettled() {
+        return settled;
+    }
+
+    /** This member was removed, so its key is retired. */
+    void forget() {
+        done = false;
+        settled = false;
+    }
+
+    /** Takes the next steps. Called once a second while this member serves. */
+    synchronized void upkeep() {
+        boolean reviews = System.nanoTime() - reviewedAt > REVIEW_NANOS;
+        if (reviews) {
+            reviewedAt = System.nanoTime();
         }
+        if (!done || reviews) {
+            prepare();
+        }
+        if (reviews) {
+            retire("");
+        }
+    }
+
+    // ---- This member's key
+
+    private void prepare() {
         try {
             long height = database.get().addNodeKey();
-            done = height < 0 || accept(height);
-        } catch (IOException | IllegalStateException e) {
-            String message = String.valueOf(e.getMessage());
-            if (!message.equals(problem)) {
-                problem = message;
-                LOG.info("this member cannot sign yet: {}", message);
+            done = height < 0 || introduce(height);
+            settled = done
+                    || roster.askAll().stream()
+                            .noneMatch(other -> other.details().canSign());
+        } catch (OutcomeUnknownException | ReadOnlyException | IllegalStateException e) {
+            report(String.valueOf(e.getMessage()));
+        } catch (IOException e) {
+            done = false;
+            settled = true;
+            report(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void report(String message) {
+        if (!message.equals(problem)) {
+            problem = message;
+            LOG.info("this member cannot sign yet: {}", message);
+        }
+    }
+
+    /** Has any other member sign the block that added this member's key. Returns whether one has. */
+    private boolean introduce(long height) throws IOException {
+        List<CompletableFuture<Checkpoint>> asked = group.others().stream()
+                .map(peer -> MemberService.checkpoint(channels.to(peer), height, SIGN_MILLIS))
+                .toList();
+        Answers.await(asked, signed -> true, 1);
+        for (CompletableFuture<Checkpoint> answer : asked) {
+            if (Answers.arrived(answer)) {
+                database.get().acceptCheckpoint(answer.join());
+                return true;
+            }
+        }
+        report(asked.isEmpty() ? "no other member can introduce its key" : Answers.failure(asked.get(0)));
+        return false;
+    }
+
+    /** The ids of the active keys whose private side this server has. */
+    List<String> held() throws IOException {
+        List<String> ids = new ArrayList<>();
+        for (LedgerKey key : database.get().keys()) {
+            if (key.active() && files.holds(key.key())) {
+                ids.add(key.key().keyId());
+            }
+        }
+        return ids;
+    }
+
+    /**
+     * Puts aside the keys of other members. A data directory has them if it was copied, and two servers with one key
+     * would count as one signer.
+     */
+    void dropKeysOf(Set<String> otherMembers) throws IOException {
+        for (LedgerKey key : database.get().keys()) {
+            if (key.active()
+                    && otherMembers.contains(key.node())
+                    && files.putAside(key.key().keyId())) {
+                LOG.warn(
+                        "this directory had the private key {} of member {}. This server does not use it: delete"
+                                + " keys/{}.pem.unused",
+                        key.key().keyId(),
+                        key.node(),
+                        key.key().keyId());
             }
         }
     }
 
-    private boolean accept(long height) throws IOException {
-        IOException failure = null;
-        for (RaftPeer peer : group.peers()) {
-            if (group.isSelf(peer)) {
-                continue;
+    // ---- The keys of former members
+
+    /**
+     * Retires the keys of nodes that are no members, if this member leads.
+     *
+     * @param removed a member that was just removed, whose keys go at once; empty for none
+     */
+    synchronized void retire(String removed) {
+        try {
+            List<LedgerKey> orphans = group.leads() ? orphans(removed) : List.of();
+            if (orphans.isEmpty()) {
+                return;
             }
-            String address = peer.getAddress();
-            try {
-                byte[] note = MemberService.checkpoint(channels.to(address), address, height, SIGN_MILLIS);
-                database.get().acceptCheckpoint(Checkpoint.parse(note));
-                return true;
-            } catch (IOException e) {
-                failure = e;
-            } catch (MalformedException e) {
-                failure = new IOException(address + " sent no checkpoint: " + e.getMessage(), e);
+            // The key of a former single server may have another name than its member.
+            Set<String> inUse = new HashSet<>(held());
+            for (RaftPeer peer : group.others()) {
+                inUse.addAll(MemberService.keys(channels.to(peer), ANSWER_MILLIS));
+            }
+            for (LedgerKey key : orphans) {
+                if (!inUse.contains(key.key().keyId())) {
+                    database.get()
+                            .shard()
+                            .write("", List.of(new Operation.RetireKey(key.key(), key.node())), List.of(), null);
+                    LOG.info(
+                            "key {} is retired, because {} is no member",
+                            key.key().keyId(),
+                            key.node());
+                }
+            }
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("the keys of former members are retired later", e);
+        }
+    }
+
+    private List<LedgerKey> orphans(String removed) throws IOException {
+        Set<String> members = group.names();
+        long now = System.nanoTime();
+        Map<String, Long> absent = new HashMap<>();
+        List<LedgerKey> due = new ArrayList<>();
+        for (LedgerKey key : database.get().keys()) {
+            if (key.active() && !members.contains(key.node())) {
+                boolean justRemoved = !removed.isEmpty() && key.node().equals(removed);
+                long since = justRemoved
+                        ? now - ABSENT_NANOS
+                        : absentSince.getOrDefault(key.key().keyId(), now);
+                absent.put(key.key().keyId(), since);
+                if (now - since >= ABSENT_NANOS) {
+                    due.add(key);
+                }
             }
         }
-        if (failure != null) {
-            throw failure;
-        }
-        return false;
+        absentSince = absent;
+        return due;
     }
 }

@@ -2,9 +2,10 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Hash;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -12,12 +13,16 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Drainable;
 import org.apache.ratis.thirdparty.io.grpc.KnownLength;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
@@ -29,6 +34,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +47,7 @@ final class MemberService {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberService.class);
     private static final long FULL_WAIT_NANOS = 1_000_000;
+    private static final byte[] NOTHING = {};
 
     private static final MethodDescriptor<byte[], byte[]> INFO = method("Info", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> PROPOSE = method("Propose", MethodType.BIDI_STREAMING);
@@ -53,6 +60,9 @@ final class MemberService {
     private static final MethodDescriptor<byte[], byte[]> CHECKPOINT = method("Checkpoint", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> COSIGN = method("Cosign", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> ERASED = method("Erased", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> CONFIRM = method("Confirm", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> LOG_END = method("LogEnd", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> KEYS = method("Keys", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> ASK = method("Ask", MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> BLOCKS = method("Blocks", MethodType.SERVER_STREAMING);
 
@@ -64,6 +74,11 @@ final class MemberService {
                 .setType(type)
                 .setFullMethodName(NAME + "/" + name)
                 .build();
+    }
+
+    /** Whether a call asks who has an address. The caller judges the answer. */
+    static boolean isForAnybody(MethodDescriptor<?, ?> method) {
+        return method.getFullMethodName().equals(INFO.getFullMethodName());
     }
 
     /** Messages are arrays of bytes. gRPC copies them once, because their length is known. */
@@ -108,10 +123,17 @@ final class MemberService {
     interface Handler {
         MemberInfo info() throws IOException;
 
+        /** As {@link #info}, from a leader that a majority has just confirmed, and whose list of members is committed. */
+        MemberInfo confirm() throws IOException;
+
+        /** As {@link MemberKeys#held}. */
+        List<String> keys() throws IOException;
+
         /** Submits a proposal to Raft, if this member leads. */
         Submitted propose(byte[] proposal);
 
-        LogState logState();
+        /** @param forRead whether a client of the member that asks waits for the next commit */
+        LogState logState(boolean forRead);
 
         /** Adds or removes a member, if this member leads; returns when the change is committed. */
         void change(MembershipChange change) throws IOException;
@@ -126,7 +148,7 @@ final class MemberService {
         Agreement.State state(long blocks) throws IOException;
 
         /** Has this member compare its ledger with those of all others; returns at once. */
-        void compare(long blocks);
+        void compare();
 
         /** A checkpoint that this member has signed and that covers the block of a height. */
         byte[] checkpoint(long height) throws IOException;
@@ -166,23 +188,33 @@ final class MemberService {
     static ServerServiceDefinition define(Handler handler, Executor workers) {
         return ServerServiceDefinition.builder(NAME)
                 .addMethod(INFO, unary(workers, request -> handler.info().encode()))
+                .addMethod(CONFIRM, unary(workers, request -> handler.confirm().encode()))
+                .addMethod(
+                        KEYS,
+                        unary(
+                                workers,
+                                request -> String.join(" ", handler.keys()).getBytes(UTF_8)))
                 .addMethod(
                         PROPOSE,
                         Line.answering(
                                 request -> handler.propose(request).name().getBytes(UTF_8)))
                 .addMethod(
-                        LOG_STATE, Line.answering(request -> handler.logState().encode()))
+                        LOG_STATE,
+                        Line.answering(request -> handler.logState(true).encode()))
+                .addMethod(
+                        LOG_END,
+                        unary(workers, request -> handler.logState(false).encode()))
                 .addMethod(CHANGE, unary(workers, request -> {
                     handler.change(MembershipChange.decode(request));
-                    return new byte[0];
+                    return NOTHING;
                 }))
                 .addMethod(INVITE, unary(workers, request -> {
                     handler.invite(new String(request, UTF_8));
-                    return new byte[0];
+                    return NOTHING;
                 }))
                 .addMethod(DISMISS, unary(workers, request -> {
                     handler.dismiss();
-                    return new byte[0];
+                    return NOTHING;
                 }))
                 .addMethod(STATE, unary(workers, request -> {
                     Agreement.State state = handler.state(number(request));
@@ -192,8 +224,8 @@ final class MemberService {
                             .toBytes();
                 }))
                 .addMethod(COMPARE, unary(workers, request -> {
-                    handler.compare(number(request));
-                    return new byte[0];
+                    handler.compare();
+                    return NOTHING;
                 }))
                 .addMethod(CHECKPOINT, unary(workers, request -> handler.checkpoint(number(request))))
                 .addMethod(COSIGN, unary(workers, handler::cosign))
@@ -267,44 +299,109 @@ final class MemberService {
 
     // ---- Asking
 
-    static MemberInfo info(Channel channel, String address, long timeoutMillis) throws IOException {
-        return MemberInfo.decode(address, ask(channel, INFO, address, new byte[0], timeoutMillis));
+    static MemberInfo info(Channel server, long timeoutMillis) throws IOException {
+        return MemberInfo.decode(server.authority(), call(server, INFO, NOTHING, timeoutMillis));
     }
 
-    static void change(Channel channel, String address, MembershipChange change, long timeoutMillis)
-            throws IOException {
-        ask(channel, CHANGE, address, change.encode(), timeoutMillis);
+    /** As {@link #info}; null if the server answers that it has no replica of the shard. */
+    static @Nullable MemberInfo infoIfHeld(Channel server, long timeoutMillis) throws IOException {
+        try {
+            return info(server, timeoutMillis);
+        } catch (IOException e) {
+            if (String.valueOf(e.getMessage()).startsWith(ShardHeader.NOT_HELD)) {
+                return null;
+            }
+            throw e;
+        }
     }
 
-    static void invite(Channel channel, String address, String member, long timeoutMillis) throws IOException {
-        ask(channel, INVITE, address, member.getBytes(UTF_8), timeoutMillis);
+    /** As {@link Handler#confirm}. A leader of an older release can only say what it believes. */
+    static MemberInfo confirm(Channel leader, long timeoutMillis) throws IOException {
+        try {
+            return MemberInfo.decode(leader.authority(), call(leader, CONFIRM, NOTHING, timeoutMillis));
+        } catch (IOException e) {
+            MemberInfo info =
+                    Status.fromThrowable(e).getCode() == Status.Code.UNIMPLEMENTED ? info(leader, timeoutMillis) : null;
+            if (info == null || !info.leads()) {
+                throw e;
+            }
+            return info;
+        }
     }
 
-    static void dismiss(Channel channel, String address, long timeoutMillis) throws IOException {
-        ask(channel, DISMISS, address, new byte[0], timeoutMillis);
+    static List<String> keys(Channel member, long timeoutMillis) throws IOException {
+        return List.of(new String(call(member, KEYS, NOTHING, timeoutMillis), UTF_8).split(" ", -1));
     }
 
-    static Agreement.State state(Channel channel, String address, long blocks, long timeoutMillis) throws IOException {
-        byte[] answer = ask(channel, STATE, address, number(blocks), timeoutMillis);
-        ByteReader in = new ByteReader(address, 0, answer, 0, answer.length);
-        return new Agreement.State(Hash.of(in.bytes(Hash.LENGTH)), Hash.of(in.bytes(Hash.LENGTH)));
+    static void change(Channel leader, MembershipChange change, long timeoutMillis) throws IOException {
+        call(leader, CHANGE, change.encode(), timeoutMillis);
     }
 
-    static void compare(Channel channel, String address, long blocks, long timeoutMillis) throws IOException {
-        ask(channel, COMPARE, address, number(blocks), timeoutMillis);
+    static void invite(Channel server, String memberAddress, long timeoutMillis) throws IOException {
+        call(server, INVITE, memberAddress.getBytes(UTF_8), timeoutMillis);
     }
 
-    static byte[] checkpoint(Channel channel, String address, long height, long timeoutMillis) throws IOException {
-        return ask(channel, CHECKPOINT, address, number(height), timeoutMillis);
+    static void dismiss(Channel server, long timeoutMillis) throws IOException {
+        call(server, DISMISS, NOTHING, timeoutMillis);
     }
 
-    static byte[] cosign(Channel channel, String address, byte[] note, long timeoutMillis) throws IOException {
-        return ask(channel, COSIGN, address, note, timeoutMillis);
+    static CompletableFuture<Agreement.State> state(Channel member, long blocks, long timeoutMillis) {
+        return start(member, STATE, number(blocks), timeoutMillis)
+                .thenApply(answer -> new Agreement.State(
+                        Hash.of(answer, 0, Hash.LENGTH), Hash.of(answer, Hash.LENGTH, Hash.LENGTH)));
+    }
+
+    /** Returns at once. An older release compares the first blocks only. */
+    static void compare(Channel member, long blocks, long timeoutMillis) {
+        CompletableFuture<?> unused = start(member, COMPARE, number(blocks), timeoutMillis);
+    }
+
+    static CompletableFuture<Checkpoint> checkpoint(Channel member, long height, long timeoutMillis) {
+        return start(member, CHECKPOINT, number(height), timeoutMillis).thenApply(note -> parsed(member, note));
+    }
+
+    static CompletableFuture<Checkpoint> cosign(Channel member, byte[] note, long timeoutMillis) {
+        return start(member, COSIGN, note, timeoutMillis).thenApply(signed -> parsed(member, signed));
+    }
+
+    private static Checkpoint parsed(Channel member, byte[] note) {
+        try {
+            return Checkpoint.parse(note);
+        } catch (MalformedException e) {
+            throw new CompletionException(
+                    new IOException(member.authority() + " sent no checkpoint: " + e.getMessage(), e));
+        }
     }
 
     /** Waits for the connection as well, because the member may be starting. */
-    static byte[] erased(Channel channel, String address, byte[] erasure, long timeoutMillis) throws IOException {
-        return ask(channel, ERASED, address, erasure, CallOptions.DEFAULT.withWaitForReady(), timeoutMillis);
+    static byte[] erased(Channel member, byte[] erasure, long timeoutMillis) throws IOException {
+        return call(member, ERASED, erasure, within(timeoutMillis).withWaitForReady());
+    }
+
+    /** Hands a proposal to the leader. Fails if the connection breaks: then nothing is known. */
+    static CompletableFuture<Submitted> propose(Channels channels, RaftPeer leader, byte[] proposal) {
+        return channels.line(leader, PROPOSE)
+                .ask(proposal)
+                .thenApply(answer -> Submitted.valueOf(new String(answer, UTF_8)));
+    }
+
+    /** Asks where a member is in Raft. The future has no time limit. */
+    static CompletableFuture<LogState> logState(Channels channels, RaftPeer member) {
+        return channels.line(member, LOG_STATE).ask(NOTHING).thenApply(LogState::decode);
+    }
+
+    /** As {@link #logState}, for {@link Progress}. An older release does not answer. */
+    static CompletableFuture<LogState> logEnd(Channel member, long timeoutMillis) {
+        return start(member, LOG_END, NOTHING, timeoutMillis).thenApply(LogState::decode);
+    }
+
+    /** Asks the program that runs another member. Fails if there is no answer. */
+    static CompletableFuture<byte[]> ask(Channel member, byte[] question, long timeoutMillis) {
+        return start(member, ASK, question, timeoutMillis);
+    }
+
+    static ReadAhead blocks(Channel server, long fromHeight) {
+        return new ReadAhead(server, BLOCKS, number(fromHeight));
     }
 
     private static byte[] number(long value) {
@@ -318,58 +415,30 @@ final class MemberService {
         return ByteBuffer.wrap(request).getLong();
     }
 
-    private static byte[] ask(
-            Channel channel, MethodDescriptor<byte[], byte[]> method, String address, byte[] request, long timeout)
-            throws IOException {
-        return ask(channel, method, address, request, CallOptions.DEFAULT, timeout);
+    private static CallOptions within(long millis) {
+        return CallOptions.DEFAULT.withDeadlineAfter(millis, TimeUnit.MILLISECONDS);
     }
 
-    private static byte[] ask(
-            Channel channel,
-            MethodDescriptor<byte[], byte[]> method,
-            String address,
-            byte[] request,
-            CallOptions options,
-            long timeout)
+    private static byte[] call(Channel server, MethodDescriptor<byte[], byte[]> method, byte[] request, long millis)
+            throws IOException {
+        return call(server, method, request, within(millis));
+    }
+
+    private static byte[] call(
+            Channel server, MethodDescriptor<byte[], byte[]> method, byte[] request, CallOptions options)
             throws IOException {
         try {
-            return ClientCalls.blockingUnaryCall(
-                    channel, method, options.withDeadlineAfter(timeout, TimeUnit.MILLISECONDS), request);
+            return ClientCalls.blockingUnaryCall(server, method, options, request);
         } catch (StatusRuntimeException e) {
-            throw answered(address, e);
+            throw answered(server, e);
         }
     }
 
-    /** What a member answered, or why it did not. */
-    static IOException answered(String address, StatusRuntimeException e) {
-        String description = e.getStatus().getDescription();
-        return e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION && description != null
-                ? new MemberRefusedException(description)
-                : new IOException(
-                        e.getStatus().getCode() == Status.Code.ABORTED && description != null
-                                ? description
-                                : address + " does not answer: " + e.getStatus().getCode(),
-                        e);
-    }
-
-    /** Hands a proposal to the leader. Fails if the connection breaks: then nothing is known. */
-    static CompletableFuture<Submitted> propose(Channels channels, String address, byte[] proposal) {
-        return channels.line(address, PROPOSE)
-                .ask(proposal)
-                .thenApply(answer -> Submitted.valueOf(new String(answer, UTF_8)));
-    }
-
-    /** Asks where a member is in Raft. The future has no time limit. */
-    static CompletableFuture<LogState> logState(Channels channels, String address) {
-        return channels.line(address, LOG_STATE).ask(new byte[0]).thenApply(LogState::decode);
-    }
-
-    /** Asks the program that runs another member. Fails if there is no answer. */
-    static CompletableFuture<byte[]> ask(Channel channel, byte[] question, long timeoutMillis) {
-
+    /** As {@link #call}, and returns at once. The future fails with an {@link IOException}. */
+    private static CompletableFuture<byte[]> start(
+            Channel server, MethodDescriptor<byte[], byte[]> method, byte[] request, long millis) {
         CompletableFuture<byte[]> future = new CompletableFuture<>();
-        CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
-        ClientCalls.asyncUnaryCall(channel.newCall(ASK, options), question, new StreamObserver<byte[]>() {
+        StreamObserver<byte[]> observer = new StreamObserver<>() {
             @Override
             public void onNext(byte[] answer) {
                 future.complete(answer);
@@ -377,18 +446,33 @@ final class MemberService {
 
             @Override
             public void onError(Throwable failure) {
-                future.completeExceptionally(failure);
+                future.completeExceptionally(answered(server, failure));
             }
 
             @Override
             public void onCompleted() {
                 future.completeExceptionally(new IOException("the member ended the call without an answer"));
             }
-        });
+        };
+        // A call inherits the context of its thread, and would end with the call that this thread handles.
+        Context.ROOT.run(() -> ClientCalls.asyncUnaryCall(server.newCall(method, within(millis)), request, observer));
         return future;
     }
 
-    static ReadAhead blocks(Channel channel, long fromHeight) {
-        return new ReadAhead(channel, BLOCKS, number(fromHeight));
+    /** What a server answered, or why it did not. */
+    static IOException answered(Channel server, Throwable failure) {
+        Status status = Status.fromThrowable(failure);
+        String description = status.getDescription();
+        if (description != null && status.getCode() == Status.Code.FAILED_PRECONDITION) {
+            return new MemberRefusedException(description);
+        }
+        if (description != null && status.getCode() == Status.Code.ABORTED) {
+            return new IOException(description, failure);
+        }
+        return new IOException(
+                status.getCode() == RaftPort.STRANGER.getCode()
+                        ? "another server has the address " + server.authority() + ": " + description
+                        : server.authority() + " does not answer: " + status.getCode(),
+                failure);
     }
 }

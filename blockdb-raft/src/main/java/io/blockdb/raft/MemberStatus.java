@@ -1,5 +1,7 @@
 package io.blockdb.raft;
 
+import org.apache.ratis.protocol.RaftPeer;
+
 /**
  * One member of the cluster, as another one sees it.
  *
@@ -16,6 +18,7 @@ package io.blockdb.raft;
  * @param holdsErased whether its disk may still hold a value that was erased
  * @param reachable whether it answers now
  * @param self whether it is the member that was asked
+ * @param problem why it does not serve or is not up to date; empty if it is well
  */
 public record MemberStatus(
         String nodeId,
@@ -30,4 +33,26 @@ public record MemberStatus(
         long clockOffsetMillis,
         boolean holdsErased,
         boolean reachable,
-        boolean self) {}
+        boolean self,
+        String problem) {
+    /** The problem of a member that cannot be reached. */
+    public static final String SILENT = "it does not answer";
+
+    static MemberStatus neverHeard(RaftPeer peer, boolean holdsErased) {
+        return new MemberStatus(
+                Group.nodeId(peer.getId()),
+                peer.getAddress(),
+                "",
+                "",
+                0,
+                "",
+                0,
+                "",
+                -1,
+                0,
+                holdsErased,
+                false,
+                false,
+                SILENT);
+    }
+}

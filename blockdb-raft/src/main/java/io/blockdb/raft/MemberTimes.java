@@ -8,8 +8,9 @@ import java.time.Duration;
  * @param heartbeat time between two signs of life of the leader; at most half of {@code election}
  * @param election how long a member hears nothing from the leader before it stands for election
  * @param maxClockSkew how much the clocks of two members may differ before that is reported
+ * @param watchdog how long a member may make no progress before it repairs itself; zero: it never does
  */
-public record MemberTimes(Duration heartbeat, Duration election, Duration maxClockSkew) {
+public record MemberTimes(Duration heartbeat, Duration election, Duration maxClockSkew, Duration watchdog) {
     /** Checks the heartbeat. */
     public MemberTimes {
         if (heartbeat.multipliedBy(2).compareTo(election) > 0) {
@@ -19,6 +20,6 @@ public record MemberTimes(Duration heartbeat, Duration election, Duration maxClo
 
     /** The usual times for an election timeout. */
     public static MemberTimes of(Duration election) {
-        return new MemberTimes(election.dividedBy(2), election, Duration.ofSeconds(1));
+        return new MemberTimes(election.dividedBy(2), election, Duration.ofSeconds(1), Duration.ofSeconds(20));
     }
 }

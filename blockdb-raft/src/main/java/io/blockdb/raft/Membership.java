@@ -1,181 +1,91 @@
 package io.blockdb.raft;
 
-import io.blockdb.io.Environment.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who belongs to the cluster. The Raft configuration is the only list of the members; what else is known of them, they say
- * themselves.
+ * Changes who belongs to the cluster, and who leads it.
  *
  * <p>Threading: any thread.
  */
 final class Membership {
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    /** How long the state of the members may take to gather. */
-    private static final long STATUS_MILLIS = 800;
+    private static final long ANSWER_MILLIS = 1_000;
 
     /** Ratis takes about a second to leave a group. */
     private static final long DISMISS_MILLIS = 3_000;
 
+    private static final long CONFIRM_MILLIS = 5_000;
     private static final long CHANGE_MILLIS = 30_000;
     private static final long RETRY_MILLIS = 50;
 
     private final Group group;
     private final Channels channels;
-    private final Executor workers;
-    private final Clock clock;
-    private final Supplier<MemberInfo> self;
+    private final Roster roster;
     private final Supplier<CompletableFuture<Void>> current;
-
-    /** What the other members last answered, by their address. */
-    private final Map<String, Answer> answers = new ConcurrentHashMap<>();
-
-    private record Answer(MemberInfo info, long time, long clockOffsetMillis) {}
+    private final Consumer<String> removed;
 
     /**
-     * @param self what this member says of itself
      * @param current completes once this member knows everything that was committed before
+     * @param removed gets the name of each member that this one has removed as the leader
      */
     Membership(
             Group group,
             Channels channels,
-            Executor workers,
-            Clock clock,
-            Supplier<MemberInfo> self,
-            Supplier<CompletableFuture<Void>> current) {
+            Roster roster,
+            Supplier<CompletableFuture<Void>> current,
+            Consumer<String> removed) {
         this.group = group;
         this.channels = channels;
-        this.workers = workers;
-        this.clock = clock;
-        this.self = self;
+        this.roster = roster;
         this.current = current;
+        this.removed = removed;
     }
 
-    // ---- Asking
+    // ---- Confirming
 
-    /** What another member says of itself, or null if it does not answer in time. */
-    @Nullable
-    MemberInfo ask(String address, long timeoutMillis) {
-        try {
-            long before = clock.micros();
-            MemberInfo info = MemberService.info(channels.to(address), address, timeoutMillis);
-            long offset = offset(before, info.time(), clock.micros());
-            answers.put(address, new Answer(info, System.nanoTime(), TimeUnit.MICROSECONDS.toMillis(offset)));
-            return info;
-        } catch (IOException e) {
-            LOG.debug("{} does not say what it holds: {}", address, e.toString());
-            return null;
-        }
-    }
-
-    /** How far another clock is off at least, if it was read between two times of this one. */
-    static long offset(long before, long other, long after) {
-        return other > after ? other - after : Math.min(0, other - before);
-    }
-
-    /** What this member says of itself. */
-    MemberInfo self() {
-        return self.get();
-    }
-
-    /** All members, this one first. */
-    List<MemberStatus> members() {
-        MemberInfo own = self.get();
-        List<RaftPeer> others = new ArrayList<>(group.peers());
-        others.removeIf(peer -> peer.getAddress().equals(own.raftAddress()));
-        List<CompletableFuture<@Nullable MemberInfo>> asked = new ArrayList<>();
-        for (RaftPeer peer : others) {
-            asked.add(CompletableFuture.supplyAsync(() -> ask(peer.getAddress(), STATUS_MILLIS), workers));
-        }
-        List<MemberStatus> members = new ArrayList<>();
-        members.add(status(own, own, 0, 0, true, true));
-        for (int i = 0; i < others.size(); i++) {
-            RaftPeer peer = others.get(i);
-            boolean reachable = asked.get(i).join() != null;
-            Answer last = answers.get(peer.getAddress());
-            members.add(
-                    last == null
-                            ? new MemberStatus(
-                                    Group.nodeId(peer.getId()),
-                                    peer.getAddress(),
-                                    "",
-                                    "",
-                                    0,
-                                    "",
-                                    0,
-                                    "",
-                                    -1,
-                                    0,
-                                    own.erasedBlocks() > 0,
-                                    false,
-                                    false)
-                            : status(
-                                    own,
-                                    last.info(),
-                                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - last.time()),
-                                    last.clockOffsetMillis(),
-                                    reachable,
-                                    false));
-        }
-        return members;
-    }
-
-    private MemberStatus status(
-            MemberInfo own,
-            MemberInfo info,
-            long lastContactMillis,
-            long clockOffsetMillis,
-            boolean reachable,
-            boolean self) {
-        return new MemberStatus(
-                info.nodeId(),
-                info.raftAddress(),
-                info.httpAddress(),
-                reachable ? info.role() : "",
-                info.term(),
-                reachable ? nodeAt(info.leader()) : "",
-                info.blocks(),
-                info.lastHash(),
-                lastContactMillis,
-                clockOffsetMillis,
-                info.holdsErased() || info.blocks() < own.erasedBlocks(),
-                reachable,
-                self);
-    }
-
-    /** Name of the member with a Raft address, empty if there is none. */
-    private String nodeAt(String raftAddress) {
-        for (RaftPeer peer : group.peers()) {
-            if (peer.getAddress().equals(raftAddress)) {
-                return Group.nodeId(peer.getId());
+    /** As {@link MemberService.Handler#confirm}. */
+    MemberInfo confirm() throws IOException {
+        if (group.leads()) {
+            awaitCurrent();
+            LogState before = LogState.of(group.division());
+            MemberInfo info = roster.self();
+            boolean decided = before.configuration() <= before.committed() && !group.isChanging();
+            if (decided && LogState.of(group.division()).configuration() == before.configuration()) {
+                return info;
             }
         }
-        return "";
+        throw new IOException("the member that was asked does not lead, or the members are being changed");
     }
 
-    private static @Nullable RaftPeer find(Iterable<RaftPeer> peers, String nodeId) {
-        for (RaftPeer peer : peers) {
-            if (Group.nodeId(peer.getId()).equals(nodeId)) {
-                return peer;
-            }
+    /**
+     * Whether the group of this replica has committed that this server is no member of it.
+     *
+     * @throws IOException if the server at the address does not lead that group with a majority
+     */
+    boolean isExcluded(String leaderAddress, RaftPeer self) throws IOException {
+        MemberInfo leader = MemberService.confirm(channels.to(leaderAddress), CONFIRM_MILLIS);
+        RaftGroupId id = group.id();
+        String ledger = roster.self().ledgerId();
+        if ((id != null && !id.getUuid().equals(leader.group()))
+                || (!ledger.isEmpty() && !ledger.equals(leader.ledgerId()))) {
+            throw new IOException(leader.nodeId() + " at " + leaderAddress + " leads another cluster");
         }
-        return null;
+        return !leader.lists(self.getId().toString());
     }
 
     // ---- Changing, from any member
@@ -183,7 +93,7 @@ final class Membership {
     /** As {@link RaftMember#add}. */
     void add(String nodeId, String raftAddress) throws IOException {
         awaitCurrent();
-        RaftPeer known = find(group.peers(), nodeId);
+        RaftPeer known = group.find(nodeId);
         if (known != null && known.getAddress().equals(raftAddress)) {
             return;
         }
@@ -191,12 +101,12 @@ final class Membership {
             throw new MemberRefusedException("'" + nodeId + "' is a member already, at " + known.getAddress()
                     + "; remove it first, or give the new one another name");
         }
-        String there = nodeAt(raftAddress);
+        String there = roster.nodeAt(raftAddress);
         if (!there.isEmpty()) {
             throw new MemberRefusedException(raftAddress + " is the address of member '" + there + "'");
         }
-        MemberInfo own = self.get();
-        MemberInfo newcomer = ask(raftAddress, STATUS_MILLIS);
+        MemberInfo own = roster.self();
+        MemberInfo newcomer = roster.whoIsAt(raftAddress);
         if (newcomer == null) {
             throw new MemberRefusedException("no server answers at " + raftAddress
                     + "; start it there with --join, and it becomes a member by itself");
@@ -208,11 +118,11 @@ final class Membership {
         if (newcomer.group() != null && !newcomer.group().equals(own.group())) {
             throw new MemberRefusedException("'" + nodeId + "' belongs to another cluster");
         }
-        MemberService.invite(channels.to(raftAddress), raftAddress, own.raftAddress(), STATUS_MILLIS);
+        MemberService.invite(channels.to(raftAddress), own.raftAddress(), ANSWER_MILLIS);
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
-        while (find(group.peers(), nodeId) == null || group.isChanging()) {
+        while (group.find(nodeId) == null || group.isChanging()) {
             if (System.nanoTime() - end > 0) {
-                MemberInfo now = ask(raftAddress, STATUS_MILLIS);
+                MemberInfo now = roster.whoIsAt(raftAddress);
                 throw new MemberRefusedException(
                         "'" + nodeId + "' did not join within " + CHANGE_MILLIS / 1000 + " seconds"
                                 + (now == null ? ": it does not answer any more" : "; it may still be copying blocks"));
@@ -225,21 +135,21 @@ final class Membership {
     /** As {@link RaftMember#remove}. */
     void remove(String nodeId) throws IOException {
         awaitCurrent();
-        if (find(group.peers(), nodeId) == null) {
+        if (group.find(nodeId) == null) {
             throw new MemberRefusedException("there is no member '" + nodeId + "'");
         }
         MembershipChange change = MembershipChange.remove(nodeId);
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
         for (; ; ) {
-            String leader = group.leader();
+            RaftPeer leader = group.leader();
             try {
                 if (leader == null) {
                     throw new IOException("the cluster has no leader");
                 }
-                if (leader.equals(self.get().raftAddress())) {
+                if (group.isSelf(leader)) {
                     change(change);
                 } else {
-                    MemberService.change(channels.to(leader), leader, change, CHANGE_MILLIS);
+                    MemberService.change(channels.to(leader), change, CHANGE_MILLIS);
                 }
                 return;
             } catch (MemberRefusedException e) {
@@ -275,21 +185,30 @@ final class Membership {
     /**
      * Hands the lead to another member, if this one has it and another one answers. Ratis would wait for seconds for a
      * member that has just stopped.
+     *
+     * @param toAny whether a member will do that cannot lead well, if there is no other
      */
-    void handOver() throws IOException {
+    void handOver(boolean toAny) throws IOException {
+        List<RaftPeer> unfit = new ArrayList<>();
         IOException failure = null;
         for (RaftPeer follower : group.followers()) {
+            MemberInfo info = group.isLost(follower) ? null : roster.ask(follower);
+            if (info == null || info.role().isEmpty() || !group.leads()) {
+                continue;
+            }
             try {
-                MemberInfo info = group.isLost(follower) ? null : ask(follower.getAddress(), STATUS_MILLIS);
-                if (info != null && info.group() != null && group.leads()) {
-                    group.handOver(List.of(follower));
+                if (info.details().canLead()) {
+                    group.handOver(follower);
                     return;
                 }
+                unfit.add(follower);
             } catch (IOException e) {
                 failure = e;
             }
         }
-        if (failure != null) {
+        if (toAny && !unfit.isEmpty()) {
+            group.handOver(unfit.get(0));
+        } else if (failure != null) {
             throw failure;
         }
     }
@@ -307,14 +226,14 @@ final class Membership {
         }
         List<RaftPeer> peers = new ArrayList<>(group.peers());
         List<RaftPeer> next = new ArrayList<>(peers);
-        RaftPeer known = find(peers, change.nodeId());
+        RaftPeer known = group.find(change.nodeId());
         if (change.removes()) {
             if (known == null) {
                 return;
             }
             requireMajorityWithout(peers, known);
             if (group.isSelf(known)) {
-                handOver();
+                handOver(true);
                 throw new IOException("'" + change.nodeId() + "' has handed over the lead");
             }
             next.remove(known);
@@ -324,11 +243,13 @@ final class Membership {
             }
             requireGone(known, change);
             next.remove(known);
+            freeAddress(next, change);
             next.add(Group.peer(change.peerId(), change.raftAddress()));
         }
         group.setPeers(peers, next);
         if (known != null && change.removes()) {
             dismiss(known);
+            removed.accept(change.nodeId());
         }
     }
 
@@ -356,17 +277,29 @@ final class Membership {
         if (known == null || known.getAddress().equals(change.raftAddress())) {
             return;
         }
-        MemberInfo there = ask(known.getAddress(), STATUS_MILLIS);
-        if (there != null && there.nodeId().equals(change.nodeId())) {
+        if (roster.ask(known) != null) {
             throw new MemberRefusedException("'" + change.nodeId() + "' is a member already, at " + known.getAddress()
                     + "; give this server another --cluster-id");
         }
     }
 
+    /**
+     * Two members cannot have one address. Only the operator may remove a member from the cluster. A shard follows that
+     * decision, so there the newcomer replaces the former owner of its address.
+     */
+    private void freeAddress(List<RaftPeer> members, MembershipChange change) throws MemberRefusedException {
+        String owner = roster.nodeAt(change.raftAddress());
+        if (group.shard() == 0 && !owner.isEmpty() && !owner.equals(change.nodeId())) {
+            throw new MemberRefusedException(change.raftAddress() + " is the address of member '" + owner + "'. Run"
+                    + " 'cluster remove " + owner + "', or start this server with --cluster-id " + owner);
+        }
+        members.removeIf(member -> member.getAddress().equals(change.raftAddress()));
+    }
+
     /** Tells a server that it is no member any more. Raft does not. */
     private void dismiss(RaftPeer peer) {
         try {
-            MemberService.dismiss(channels.to(peer.getAddress()), peer.getAddress(), DISMISS_MILLIS);
+            MemberService.dismiss(channels.to(peer), DISMISS_MILLIS);
         } catch (IOException e) {
             LOG.info("{} was removed, and does not know it yet: {}", peer.getAddress(), e.getMessage());
         }

@@ -8,62 +8,56 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code PEER}: this member's id in Raft, and the address that the others know it by, a line each.
+ * The file {@code raft/PEER}: a member's id in Raft, and the address that the others know it by, a line each. It marks a
+ * data directory as that of a member, to which nothing but the cluster may write.
  *
- * <p>The id is kept as long as the votes and the log in the same directory. Raft does not accept another address for a known id, so a
- * member that has moved gets a new id and joins again.
+ * @param peerId the member's name, a tilde and a random part
+ * @param raftAddress host and port; empty if the file does not have them
  */
-final class PeerFile {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerFile.class);
+public record PeerFile(String peerId, String raftAddress) {
     private static final String NAME = "PEER";
 
-    private PeerFile() {}
+    /** A member with a new id. */
+    static PeerFile draw(MemberConfig config) {
+        return new PeerFile(
+                config.nodeId() + "~"
+                        + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()),
+                config.raftAddress());
+    }
 
     /**
-     * Reads the id, or draws one.
+     * Reads the file of a data directory. Returns null if no member has used the directory.
      *
-     * @param groups directory of the Raft log
-     * @param clusterRuns whether other members have a leader, and so everything that was committed
-     * @throws IOException if the directory belongs to another node, or if this member has moved and no cluster runs that it can join
+     * @throws IOException if the file is damaged
      */
-    static String id(MemberConfig config, Path directory, Path groups, BooleanSupplier clusterRuns) throws IOException {
-        Path file = directory.resolve(NAME);
-        if (Files.exists(file)) {
-            List<String> lines = Files.readAllLines(file);
-            String id = lines.isEmpty() ? "" : lines.get(0).strip();
-            if (!id.contains("~")) {
-                throw LogFiles.unusable(directory, new IOException(file + " does not begin with this member's id"));
-            }
-            String owner = Group.nodeId(RaftPeerId.valueOf(id));
-            if (!owner.equals(config.nodeId())) {
-                throw new IOException(file + " says that this directory belongs to node '" + owner + "', not to '"
-                        + config.nodeId() + "'; start it with its own --cluster-id");
-            }
-            String address =
-                    lines.size() < 2 ? config.raftAddress() : lines.get(1).strip();
-            if (address.equals(config.raftAddress())) {
-                return id;
-            }
-            if (Files.exists(groups)) {
-                if (!clusterRuns.getAsBoolean()) {
-                    throw new IOException("this member has moved from " + address + " to " + config.raftAddress()
-                            + ", and no other member with a leader answers. Start the other members first, or start this"
-                            + " one under its former address");
-                }
-                Files.move(
-                        groups, Files.createTempDirectory(directory, "moved-").resolve("groups"));
-            }
-            LOG.info("this member has moved from {} to {}, and joins again", address, config.raftAddress());
+    public static @Nullable PeerFile read(Path dataDirectory) throws IOException {
+        Path file = path(dataDirectory);
+        if (!Files.exists(file)) {
+            return null;
         }
-        String id = config.nodeId() + "~"
-                + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
-        DurableFile.replace(file, (id + "\n" + config.raftAddress() + "\n").getBytes(UTF_8));
-        return id;
+        List<String> lines = Files.readAllLines(file);
+        String id = lines.isEmpty() ? "" : lines.get(0).strip();
+        if (!id.contains("~")) {
+            throw LogFiles.unusable(
+                    dataDirectory.resolve("raft"), new IOException(file + " does not begin with this member's id"));
+        }
+        return new PeerFile(id, lines.size() < 2 ? "" : lines.get(1).strip());
+    }
+
+    static Path path(Path dataDirectory) {
+        return dataDirectory.resolve("raft").resolve(NAME);
+    }
+
+    void write(Path dataDirectory) throws IOException {
+        DurableFile.replace(path(dataDirectory), (peerId + "\n" + raftAddress + "\n").getBytes(UTF_8));
+    }
+
+    /** The member's name. */
+    public String nodeId() {
+        return Group.nodeId(RaftPeerId.valueOf(peerId));
     }
 }

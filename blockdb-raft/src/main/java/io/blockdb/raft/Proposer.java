@@ -23,6 +23,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import org.apache.ratis.protocol.RaftPeer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,6 @@ final class Proposer implements Replication {
 
     private final Group group;
     private final Channels channels;
-    private final String ownAddress;
     private final Submitter submitter;
     private final Agreement agreement;
     private final Executor workers;
@@ -90,17 +90,9 @@ final class Proposer implements Replication {
         Submitted submit(byte[] proposal);
     }
 
-    /** @param ownAddress Raft address of this member */
-    Proposer(
-            Group group,
-            Channels channels,
-            String ownAddress,
-            Submitter submitter,
-            Agreement agreement,
-            Executor workers) {
+    Proposer(Group group, Channels channels, Submitter submitter, Agreement agreement, Executor workers) {
         this.group = group;
         this.channels = channels;
-        this.ownAddress = ownAddress;
         this.submitter = submitter;
         this.agreement = agreement;
         this.workers = workers;
@@ -139,8 +131,19 @@ final class Proposer implements Replication {
         return proposal.answer;
     }
 
+    /** Answers the proposal if sending throws, as Ratis does while it closes. Otherwise no later one would be sent. */
     private void send(Pending proposal) {
-        String leader = group.leader();
+        try {
+            trySend(proposal);
+        } catch (RuntimeException | Error e) {
+            pending.values().remove(proposal);
+            proposal.answer.completeExceptionally(
+                    new OutcomeUnknownException("the write could not be sent to the leader: " + e, e));
+        }
+    }
+
+    private void trySend(Pending proposal) {
+        RaftPeer leader = group.leader();
         long term = group.term();
         if (closed) {
             proposal.answer.completeExceptionally(new ReadOnlyException("this server is stopping", null));
@@ -166,7 +169,7 @@ final class Proposer implements Replication {
         }
         ByteWriter out = ProposalHead.begin(term, process, number);
         ProposalCodec.write(out, proposal.batches);
-        CompletableFuture<Submitted> submitted = leader.equals(ownAddress)
+        CompletableFuture<Submitted> submitted = group.isSelf(leader)
                 ? CompletableFuture.completedFuture(submitter.submit(out.toBytes()))
                 : MemberService.propose(channels, leader, out.toBytes());
         CompletableFuture<?> unused = submitted.whenComplete((answer, failure) -> {
@@ -294,9 +297,6 @@ final class Proposer implements Replication {
 
     @Override
     public Set<String> otherNodes() {
-        return group.peers().stream()
-                .filter(peer -> !peer.getAddress().equals(ownAddress))
-                .map(peer -> Group.nodeId(peer.getId()))
-                .collect(Collectors.toSet());
+        return group.others().stream().map(peer -> Group.nodeId(peer.getId())).collect(Collectors.toSet());
     }
 }

@@ -2,16 +2,14 @@ package io.blockdb.raft;
 
 import io.blockdb.db.BlockDb;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
@@ -34,7 +32,6 @@ import org.slf4j.LoggerFactory;
  */
 final class RaftHost {
     private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
-    private static final long ANSWER_MILLIS = 1_000;
 
     final MemberConfig config;
     final ShardSettings settings;
@@ -44,22 +41,26 @@ final class RaftHost {
     /** {@code raft/} in the data directory. */
     final Path directory;
 
+    private final Path groups;
     private final @Nullable GrpcTlsConfig tls;
     private final Map<Integer, RaftMember> members = new ConcurrentHashMap<>();
     private final Map<Integer, ServerServiceDefinition> services = new ConcurrentHashMap<>();
-    private volatile @Nullable RaftPeer self;
+    private volatile @Nullable Incarnation incarnation;
+    private final AtomicLong supersededBy = new AtomicLong(-1);
     private volatile @Nullable RaftServer server;
     private volatile boolean closing;
 
     RaftHost(MemberConfig config, ShardSettings settings) throws IOException {
         RaftPort.check(config);
+        OpenLogFile.requireSupported();
         ExitUtils.disableSystemExit();
         this.config = config;
         this.settings = settings;
         MemberCredentials credentials = config.credentials();
         this.tls = credentials == null ? null : MemberTls.of(credentials);
-        this.channels = new Channels(tls);
+        this.channels = new Channels(tls, this::identity);
         this.directory = config.directory().resolve("raft");
+        this.groups = directory.resolve("groups");
     }
 
     /** Where a replica keeps its own files of Raft. */
@@ -67,30 +68,70 @@ final class RaftHost {
         return shard == 0 ? directory : directory.resolve("shard-" + shard);
     }
 
-    /** This server in Raft. The database of shard 0 must be open, because its lock protects the file with the id. */
-    RaftPeer self() throws IOException {
-        RaftPeer known = self;
+    LogCopies copiesOf(int shard) {
+        return new LogCopies(directory, directoryOf(shard), shard);
+    }
+
+    /** The database of shard 0 must be open at the first call, because its lock protects the files. */
+    Incarnation incarnation() throws IOException {
+        Incarnation known = incarnation;
         if (known == null) {
-            known = Group.peer(
-                    PeerFile.id(config, directory, directory.resolve("groups"), this::clusterRuns),
-                    config.raftAddress());
-            self = known;
+            known = new Incarnation(config, channels, directory, groups);
+            incarnation = known;
         }
         return known;
     }
 
-    private boolean clusterRuns() {
-        for (String peer : config.peers()) {
-            try {
-                MemberInfo info = MemberService.info(channels.to(peer), peer, ANSWER_MILLIS);
-                if (info.group() != null && !info.leader().isEmpty()) {
-                    return true;
-                }
-            } catch (IOException e) {
-                LOG.debug("{} does not answer", peer, e);
-            }
+    /** This server in Raft. */
+    RaftPeer self() throws IOException {
+        return incarnation().peer();
+    }
+
+    private boolean isAway(RaftGroupId id) {
+        RaftMember member = members.get(Group.shardOf(id));
+        return member != null && member.group().isAway();
+    }
+
+    /** Who this server's replica of a shard is, as far as that is known yet. */
+    private Identity identity(int shard) {
+        RaftMember first = members.get(0);
+        RaftMember member = members.get(shard);
+        RaftGroupId cluster = first == null ? null : first.group().id();
+        RaftServer running = server;
+        return new Identity(
+                cluster == null ? "" : cluster.getUuid().toString(),
+                member == null
+                        ? ""
+                        : Objects.toString(member.openDatabase().engine().ledgerId(), ""),
+                running == null ? "" : running.getId().toString());
+    }
+
+    /** The newer generation that this server has met; -1 for none. */
+    long supersededBy() {
+        return supersededBy.get();
+    }
+
+    /** Stops all replicas for good if a server knows of a newer generation of this cluster. */
+    void met(MemberInfo server) {
+        RaftMember first = members.get(0);
+        RaftGroupId own = first == null ? null : first.group().id();
+        long newest = Math.max(Generation.of(server.group()), server.details().supersededBy());
+        if (own == null
+                || !server.ledgerId().equals(identity(0).ledger())
+                || newest <= Generation.of(own.getUuid())
+                || !supersededBy.compareAndSet(-1, newest)) {
+            return;
         }
-        return false;
+        IOException reason;
+        try {
+            reason = new IOException(incarnation().supersede());
+        } catch (IOException e) {
+            reason = new IOException("a newer cluster was formed with this ledger, so this member has stopped", e);
+        }
+        LOG.error("{}", reason.getMessage());
+        for (RaftMember member : members.values()) {
+            member.halt(reason);
+        }
     }
 
     /** The replica of a shard, or null. */
@@ -117,24 +158,22 @@ final class RaftHost {
         member.entrance().leave();
         member.stopServing();
         member.stopThreads();
-        if (member.group().id() != null) {
-            member.group().leave();
-        }
+        member.group().leave();
         deleteLog(shard);
+        copiesOf(shard).deleteAll();
         services.remove(shard);
         members.remove(shard);
         member.openDatabase().close();
     }
 
-    /** Deletes what Ratis has left of a group that has removed this server. It would refuse to enter the group again. */
+    boolean hasLog(int shard) throws IOException {
+        return !LogFiles.ofShard(groups, shard).isEmpty();
+    }
+
+    /** Deletes the log of a group to which this server does not belong. */
     void deleteLog(int shard) throws IOException {
-        try (DirectoryStream<Path> logs =
-                Files.newDirectoryStream(directory.resolve("groups"), "????????-????-????-????-????????????")) {
-            for (Path log : logs) {
-                if (Group.shardOf(RaftGroupId.valueOf(UUID.fromString(String.valueOf(log.getFileName())))) == shard) {
-                    FileUtils.deleteFully(log);
-                }
-            }
+        for (Path log : LogFiles.ofShard(groups, shard)) {
+            FileUtils.deleteFully(log);
         }
     }
 
@@ -148,13 +187,16 @@ final class RaftHost {
                         .permitKeepAliveTime(Channels.SILENCE_SECONDS / 2, TimeUnit.SECONDS)
                         .keepAliveTime(Channels.SILENCE_SECONDS, TimeUnit.SECONDS)
                         .intercept(RaftPort.membersOnly(
-                                () -> closing, () -> members.values().forEach(RaftMember::callBroke))));
+                                this::identity,
+                                () -> closing,
+                                this::isAway,
+                                () -> members.values().forEach(RaftMember::callBroke))));
         if (tls != null) {
             GrpcConfigKeys.TLS.setConf(parameters, tls);
         }
         RaftServer built = RaftServer.newBuilder()
                 .setServerId(self().getId())
-                .setProperties(RaftSettings.of(config, directory.resolve("groups")))
+                .setProperties(RaftSettings.of(config, groups))
                 .setParameters(parameters)
                 .setOption(StartupOption.RECOVER)
                 .setStateMachineRegistry(id -> Objects.requireNonNull(
@@ -189,6 +231,7 @@ final class RaftHost {
         try {
             RaftServer running = server;
             if (running != null) {
+                members.values().forEach(member -> member.group().prepareClosing());
                 running.close();
             }
         } finally {

@@ -1,30 +1,26 @@
 package io.blockdb.raft;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Applied;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Engine;
 import io.blockdb.db.Options;
+import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.MalformedException;
-import io.blockdb.raft.MemberService.BlockSink;
 import io.blockdb.raft.MemberService.Submitted;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
-import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -44,93 +40,108 @@ import org.slf4j.LoggerFactory;
 public final class RaftMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftMember.class);
 
-    private static final long COSIGN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
-    private static final long COSIGN_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final long UPKEEP_MILLIS = 1_000;
 
-    /** Longer than a question may wait for locks and for a commit. */
-    private static final long QUESTION_MILLIS = 30_000;
+    /** The entries that wait to be applied may take this share of the heap, in all shards together. */
+    private static final int BACKLOG_SHARE = 8;
 
     private final MemberConfig config;
     private final Options options;
     private final Path directory;
     private final RaftHost host;
+    private final Founder founder;
     private final Group group;
-    private final Succession succession;
     private final Channels channels;
+    private final Roster roster;
+    private final Membership membership;
+    private final Succession succession;
     private final Proposer proposer;
     private final CurrentReads reads;
     private final CommitPushRpc.Demand demand;
-    private final Membership membership;
     private final Agreement agreement;
     private final MemberKeys keys;
     private final Entrance entrance;
+    private final Refill refill;
     private final Delay delay;
+    private final Progress progress;
+    private final Watchdog watchdog;
+    private final DeadConnections deadConnections;
     private final ClockWatch clocks;
     private final Absences absences = new Absences();
     private final LogPurge purge;
     private final Erasures erasures;
+    private final Questions questions;
+    private final MemberAnswers answers;
     private final MemberThreads threads = new MemberThreads();
 
     private volatile BlockDb database;
     private volatile @Nullable LedgerStateMachine stateMachine;
     private volatile @Nullable Throwable failure;
 
-    private volatile Function<byte[], CompletableFuture<byte[]>> answers =
-            question -> CompletableFuture.failedFuture(new IOException("this member answers no questions"));
-    private final AtomicBoolean preparing = new AtomicBoolean();
-
     /** @param founder prepares the ledger before this member forms a new cluster */
     RaftMember(RaftHost host, int shard, MemberConfig config, Founder founder) throws IOException {
+        Executor workers = threads.workers;
         this.host = host;
+        this.config = config;
+        this.founder = founder;
+        this.options = config.options().withNodeName(config.nodeId()).withCheckpointAtClose(false);
+        this.directory = host.directoryOf(shard);
         this.group = new Group(shard);
         this.demand = host.demands.of(shard);
-        this.config = config;
-        this.options = config.options().withNodeName(config.nodeId()).withCheckpointAtClose(false);
         this.channels = new Channels(host.channels, shard);
-        this.agreement = new Agreement(
-                group, channels, threads.workers, () -> openDatabase().engine(), this::outvoted);
-        this.keys = new MemberKeys(group, channels, this::openDatabase);
-        this.proposer = new Proposer(group, channels, config.raftAddress(), this::submit, agreement, threads.workers);
+        this.roster = new Roster(group, channels, workers, options.environment().clock(), this::info, host::met);
+        this.agreement = new Agreement(group, channels, roster, workers, this::engine, this::applied, this::outvoted);
+        this.proposer = new Proposer(group, channels, this::submit, agreement, workers);
         this.reads = new CurrentReads(group, channels, proposer, config.times().election());
-        this.membership = new Membership(
-                group, channels, threads.workers, options.environment().clock(), this::info, proposer::proposeNothing);
-        this.database = open();
-        this.directory = host.directoryOf(shard);
-        Files.createDirectories(directory);
-
+        this.keys =
+                new MemberKeys(group, channels, roster, this::openDatabase, KeyFiles.in(config.directory(), options));
+        this.membership = new Membership(group, channels, roster, proposer::proposeNothing, keys::retire);
+        this.succession = new Succession(group, channels, workers);
+        this.questions = new Questions(group, channels, roster);
+        this.refill = new Refill(group, channels, workers, directory, this::engine, () -> stateMachine);
         this.delay = new Delay(
                 config.nodeId(),
                 group,
                 proposer,
-                () -> options.environment().fileSystem().usableSpace(config.directory()));
-        this.clocks = new ClockWatch(
-                config.nodeId(), config.times().maxClockSkew().toMillis(), group, membership, threads.workers);
-        this.purge = new LogPurge(group, proposer, () -> stateMachine, threads.workers);
-        this.erasures = new Erasures(
-                group, channels, threads.workers, () -> openDatabase().engine(), () -> stateMachine, purge);
-        this.entrance = new Entrance(
-                config,
-                host,
-                shard,
-                group,
-                channels,
-                membership,
-                reads,
-                threads.workers,
-                this::openDatabase,
-                () -> founder.found(this));
-        this.succession = new Succession(group, channels, threads.workers);
+                () -> options.environment().fileSystem().usableSpace(config.directory()),
+                () -> engine().writableBytes(),
+                Runtime.getRuntime().maxMemory() / BACKLOG_SHARE / host.settings.shards());
+        this.progress = new Progress(group, channels, this::engine, this::applied);
+        this.watchdog = new Watchdog(
+                config.nodeId() + " in " + Group.name(shard),
+                config.times().watchdog(),
+                this::reconnect,
+                this::restart);
+        this.deadConnections = new DeadConnections(group, demand, peer -> workers.execute(() -> group.reconnect(peer)));
+        this.clocks =
+                new ClockWatch(config.nodeId(), config.times().maxClockSkew().toMillis(), roster, workers);
+        this.purge = new LogPurge(group, proposer, () -> stateMachine, host.copiesOf(shard), workers);
+        this.erasures = new Erasures(group, channels, workers, this::engine, () -> stateMachine, purge);
+        this.answers = new MemberAnswers(this, demand, membership, agreement, keys, erasures);
+        this.database = open();
+        try {
+            Files.createDirectories(directory);
+            this.entrance = new Entrance(host, new Entering(), group, channels, roster, membership, workers);
+        } catch (IOException | RuntimeException e) {
+            BlockDb opened = database;
+            try (opened) {
+                throw e;
+            }
+        }
     }
 
     /** Prepares the ledgers of a new cluster. */
     @FunctionalInterface
     interface Founder {
+        /** This server forms the cluster next. */
         void found(RaftMember first) throws IOException;
+
+        /** Another server is about to form it. */
+        default void assist() throws IOException {}
     }
 
     ServerServiceDefinition service() {
-        return MemberService.define(new Service(), threads.workers);
+        return MemberService.define(answers, threads.workers);
     }
 
     void callBroke() {
@@ -141,14 +152,32 @@ public final class RaftMember implements AutoCloseable {
         return entrance;
     }
 
+    Membership membership() {
+        return membership;
+    }
+
+    private Engine engine() {
+        return database.engine();
+    }
+
+    /** How far this member has applied the log; null before the first entry. */
+    @Nullable
+    AppliedPoint applied() {
+        LedgerStateMachine machine = stateMachine;
+        return machine == null ? null : machine.applied();
+    }
+
     /** Whether this member has a key that verifiers can follow. */
     boolean canSign() {
-        return keys.isDone();
+        return keys.canSign();
     }
 
     /** Whether this member would keep the lead if it got it. */
     boolean canLead() {
-        return !proposer.refuses() && !clocks.isWrong();
+        LedgerStateMachine machine = stateMachine;
+        return !proposer.refuses()
+                && !clocks.isWrong()
+                && (machine == null || (machine.hasRoom() && !machine.awaitsBlocks()));
     }
 
     Group group() {
@@ -166,7 +195,12 @@ public final class RaftMember implements AutoCloseable {
 
     LedgerStateMachine newStateMachine() {
         LedgerStateMachine machine = new LedgerStateMachine(
-                database.engine(), options.environment().clock(), directory, threads.decoders, new Applying());
+                database.engine(),
+                options.environment().clock(),
+                directory,
+                threads.decoders,
+                new Applying(),
+                refill.isUnfinished());
         stateMachine = machine;
         reads.reached(-1);
         return machine;
@@ -192,8 +226,11 @@ public final class RaftMember implements AutoCloseable {
 
     void begin() {
         threads.workers.execute(entrance::run);
-        Future<?> unused =
-                threads.timer.scheduleWithFixedDelay(this::upkeep, UPKEEP_MILLIS, UPKEEP_MILLIS, TimeUnit.MILLISECONDS);
+        threads.every(UPKEEP_MILLIS, this::upkeep);
+        threads.everyInWorker(UPKEEP_MILLIS, this::keepKeys);
+        threads.everyInWorker(UPKEEP_MILLIS, this::giveUpLeadIfUnfit);
+        threads.everyInWorker(UPKEEP_MILLIS, questions::upkeep);
+        threads.everyInWorker(UPKEEP_MILLIS, this::repair);
     }
 
     /** Founds the ledger of a new cluster as that of a single server. */
@@ -207,9 +244,57 @@ public final class RaftMember implements AutoCloseable {
     void whileClosed(Founder work) throws IOException {
         database.close();
         try {
+            host.incarnation().erase();
             work.found(this);
         } finally {
             database = open();
+        }
+    }
+
+    private final class Entering implements Entrance.Replica {
+        @Override
+        public Engine ledger() {
+            return engine();
+        }
+
+        @Override
+        public void found() throws IOException {
+            founder.found(RaftMember.this);
+        }
+
+        @Override
+        public void assist() throws IOException {
+            founder.assist();
+        }
+
+        @Override
+        public void copied(MemberInfo member) throws IOException {
+            host.settings.check(database.shard().layout());
+            Set<String> others = new HashSet<>(member.names());
+            others.remove(config.nodeId());
+            keys.dropKeysOf(others);
+        }
+
+        @Override
+        public void catchUp() throws IOException, InterruptedException {
+            // The members of a former generation may have a majority, so each first looks for a newer one.
+            List<MemberStatus> unused = roster.members();
+            try {
+                reads.awaitCurrent().get();
+            } catch (ExecutionException e) {
+                throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
+            }
+            agreement.requireMajority();
+        }
+
+        @Override
+        public void entered() {
+            keepKeys();
+        }
+
+        @Override
+        public void left() {
+            keys.forget();
         }
     }
 
@@ -234,13 +319,17 @@ public final class RaftMember implements AutoCloseable {
         }
 
         @Override
-        public void differs(long blocks) {
-            agreement.compare(blocks);
+        public void differs() {
+            agreement.compare();
         }
 
         @Override
-        public boolean delayed(IOException cause) {
-            return delay.begin(cause);
+        public boolean delayed(IOException cause, long backlogBytes) {
+            boolean triesAgain = delay.begin(cause, backlogBytes);
+            if (!triesAgain) {
+                threads.workers.execute(delay::upkeep);
+            }
+            return triesAgain;
         }
 
         @Override
@@ -250,77 +339,94 @@ public final class RaftMember implements AutoCloseable {
         }
 
         @Override
-        public AppliedPoint catchUp(String leaderAddress) throws IOException {
-            LedgerStateMachine machine = stateMachine;
-            RaftGroupId id = group.id();
-            if (machine == null || id == null) {
-                throw new IOException("this member belongs to no group");
-            }
-            AppliedPoint point =
-                    CatchUp.fetch(channels, leaderAddress, entrance.others(), database.engine(), machine::append);
-            point.write(directory, id);
-            skipped();
-            return point;
+        public void needsBlocks(String leaderAddress) {
+            refill.askedBy(leaderAddress);
         }
     }
 
-    /** Once a second: gives up writes that were never answered, and lets Ratis delete old entries. */
+    // ---- Once a second
+
+    /** The part that never waits. */
     private void upkeep() {
-        try {
-            proposer.giveUpLate();
-            entrance.upkeep();
-            boolean ready = entrance.isReady();
-            if (!delay.upkeep() && ready && failure == null) {
-                noticeStop();
-            }
-            if (ready) {
-                clocks.upkeep();
-                reads.upkeep();
-                absences.look(group.followers(), group::isLost);
-            }
-            if (ready && preparing.compareAndSet(false, true)) {
-                threads.workers.execute(() -> {
-                    try {
-                        keys.prepare();
-                    } finally {
-                        preparing.set(false);
-                    }
-                });
-            }
-            if (ready) {
-                purge.upkeep();
-            }
-        } catch (RuntimeException e) {
-            LOG.warn("upkeep of the member failed", e);
+        proposer.giveUpLate();
+        entrance.upkeep();
+        refill.upkeep();
+        progress.look();
+        deadConnections.look();
+        if (entrance.isReady()) {
+            agreement.upkeep();
+            clocks.upkeep();
+            reads.upkeep();
+            absences.look(group.followers(), group::isLost);
+            purge.upkeep();
         }
     }
 
-    /** Ratis can end this member's part in the group by itself. */
-    private void noticeStop() {
-        RaftServer.Division division = group.division();
-        if (division != null && !division.getInfo().isAlive()) {
+    private void keepKeys() {
+        if (entrance.isReady()) {
+            keys.upkeep();
+        }
+    }
+
+    /** A leader with a full disk or a wrong clock would refuse the writes of all members. */
+    private void giveUpLeadIfUnfit() {
+        try {
+            if (group.leads() && !canLead()) {
+                membership.handOver(false);
+            }
+        } catch (IOException e) {
+            LOG.warn("{} cannot lead and cannot hand over yet: {}", config.nodeId(), e.getMessage());
+        }
+    }
+
+    private void repair() {
+        if (delay.upkeep() || failure != null || delay.cause() != null) {
+            return;
+        }
+        if (entrance.isReady() && group.hasStopped()) {
             Throwable cause = new IOException("Raft has stopped on this member; the messages before this one say why");
             LOG.error("{} has left its group: {}", config.nodeId(), cause.getMessage());
             failure = cause;
             proposer.obstructed(cause);
+        } else {
+            watchdog.look(group.peers().stream().anyMatch(group::isSelf) ? progress.stalledMillis() : 0);
         }
     }
 
-    /** A majority has another block: stops serving, and keeps what is on disk. */
+    private void reconnect() {
+        for (RaftPeer peer : group.others()) {
+            channels.reconnect(peer);
+            threads.workers.execute(() -> group.reconnect(peer.getId()));
+        }
+        channels.closeLines();
+    }
+
+    /** A transfer of blocks ends with a restart anyway. */
+    private void restart() throws IOException {
+        if (!refill.isRunning()) {
+            group.restart(proposer::giveUp);
+        }
+    }
+
     private void outvoted(DivergedHistoryException difference) {
         LOG.error("{}", difference.getMessage());
-        failure = difference;
-        entrance.stop(String.valueOf(difference.getMessage()));
-        proposer.obstructed(difference);
+        halt(difference);
+    }
+
+    /** Stops serving and voting until the process ends, and keeps what is on disk. */
+    void halt(IOException reason) {
+        failure = reason;
+        entrance.stop(String.valueOf(reason.getMessage()));
+        proposer.obstructed(reason);
         try {
-            group.suspend();
+            group.halt();
         } catch (IOException e) {
             LOG.warn("this member does not leave its group: {}", e.toString());
         }
     }
 
     /** Proposes, because this member leads. */
-    private Submitted submit(byte[] proposal) {
+    Submitted submit(byte[] proposal) {
         LedgerStateMachine machine = stateMachine;
         if (clocks.isWrong()) {
             return Submitted.NOT_APPENDED;
@@ -333,116 +439,30 @@ public final class RaftMember implements AutoCloseable {
      * no such member, or no answer.
      */
     public CompletableFuture<byte[]> ask(String nodeId, byte[] question) {
-        for (RaftPeer peer : group.peers()) {
-            if (Group.nodeId(peer.getId()).equals(nodeId)) {
-                return MemberService.ask(channels.to(peer.getAddress()), question, QUESTION_MILLIS);
-            }
-        }
-        return CompletableFuture.failedFuture(new IOException("the cluster has no member '" + nodeId + "'"));
+        return questions.ask(nodeId, question);
     }
 
     /** Sets what answers the questions of other members. It must not block. */
     public void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {
-        answers = handler;
+        answers.answerWith(handler);
     }
 
-    // ---- What other members ask
-
-    private final class Service implements MemberService.Handler {
-        @Override
-        public MemberInfo info() throws IOException {
-            return RaftMember.this.info();
-        }
-
-        @Override
-        public Submitted propose(byte[] proposal) {
-            demand.note();
-            return submit(proposal);
-        }
-
-        @Override
-        public LogState logState() {
-            demand.note();
-            return LogState.of(group.division());
-        }
-
-        @Override
-        public void change(MembershipChange change) throws IOException {
-            membership.change(change);
-        }
-
-        @Override
-        public void invite(String raftAddress) {
-            entrance.invite(raftAddress);
-        }
-
-        @Override
-        public void dismiss() throws IOException {
-            entrance.leave();
-        }
-
-        @Override
-        public Agreement.State state(long blocks) throws IOException {
-            return agreement.at(blocks);
-        }
-
-        @Override
-        public void compare(long blocks) {
-            agreement.compare(blocks);
-        }
-
-        @Override
-        public byte[] checkpoint(long height) throws IOException {
-            Checkpoint signed = database().checkpoint();
-            if (signed.treeSize() <= height) {
-                throw new IOException("this member does not have block " + height + " yet");
-            }
-            return signed.note().getBytes(UTF_8);
-        }
-
-        @Override
-        public byte[] cosign(byte[] note) throws IOException {
-            Checkpoint signed;
-            try {
-                signed = Checkpoint.parse(note);
-            } catch (MalformedException e) {
-                throw new IOException("this is no checkpoint: " + e.getMessage(), e);
-            }
-            return database().cosign(awaitBlocks(signed)).note().getBytes(UTF_8);
-        }
-
-        @Override
-        public byte[] erased(byte[] erasure) throws IOException {
-            return erasures.answer(erasure);
-        }
-
-        @Override
-        public CompletableFuture<byte[]> question(byte[] question) {
-            return answers.apply(question);
-        }
-
-        /** Waits until this member has the blocks that another one has signed. */
-        private Checkpoint awaitBlocks(Checkpoint signed) {
-            long begin = System.nanoTime();
-            while (CatchUp.blocks(database.engine()) < signed.treeSize()
-                    && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
-                LockSupport.parkNanos(COSIGN_STEP_NANOS);
-            }
-            return signed;
-        }
-
-        @Override
-        public void sendBlocks(long fromHeight, BlockSink sink) throws IOException {
-            LedgerStateMachine machine = stateMachine;
-            AppliedPoint point = machine == null ? null : machine.applied();
-            Engine engine = database.engine();
-            CatchUp.send(
-                    engine, fromHeight, point == null ? new AppliedPoint(0, -1, CatchUp.blocks(engine)) : point, sink);
-        }
-    }
-
-    private MemberInfo info() {
-        return MemberInfo.of(config, group, database.engine(), purge);
+    /** What this member says of itself. */
+    MemberInfo info() {
+        AppliedPoint point = applied();
+        LedgerPoint head = engine().head();
+        MemberInfo.Details details = new MemberInfo.Details(
+                entrance.peerId(),
+                problem(),
+                canLead(),
+                canSign(),
+                group.peers().stream().map(ReplicaStatus.Voter::of).toList(),
+                point == null ? -1 : point.index(),
+                point == null ? 0 : point.blocks(),
+                head == null ? 0 : head.entries(),
+                host.supersededBy(),
+                entrance.formerEnd());
+        return MemberInfo.of(config, group, engine(), purge, details);
     }
 
     // ---- What the server and programs use
@@ -453,15 +473,42 @@ public final class RaftMember implements AutoCloseable {
      * @throws IllegalStateException if this member does not belong to a cluster yet
      */
     public BlockDb database() {
-        if (!entrance.isReady()) {
-            throw new IllegalStateException("this server does not serve now: " + entrance.waitingFor());
+        String reason = waitingFor();
+        if (!reason.isEmpty()) {
+            throw new IllegalStateException("this server does not serve now: " + reason);
         }
         return database;
     }
 
     /** What this member waits for before it serves; empty once it does. */
     public String waitingFor() {
-        return entrance.waitingFor();
+        return entrance.isReady() ? agreement.doubt() : entrance.waitingFor();
+    }
+
+    /** Why this member does not serve, cannot apply writes or is not up to date; empty if it is well. */
+    public String problem() {
+        Throwable cause = failure != null ? failure : delay.cause();
+        if (cause != null) {
+            return String.valueOf(cause.getMessage());
+        }
+        String reason = waitingFor();
+        return reason.isEmpty() ? progress.problem() : reason;
+    }
+
+    /** As {@link #problem}, or why this member still needs the others for something else. Empty if the next one may stop. */
+    public String unready() {
+        String problem = problem();
+        return problem.isEmpty() && !keys.isSettled() ? "waiting for another member to introduce its key" : problem;
+    }
+
+    /** How often the watchdog has opened new connections. */
+    public long reconnects() {
+        return watchdog.reconnects();
+    }
+
+    /** How often the watchdog has restarted this member's part of the group. */
+    public long restarts() {
+        return watchdog.restarts();
     }
 
     /** Why this member has left its group until it is restarted, or null. */
@@ -486,7 +533,7 @@ public final class RaftMember implements AutoCloseable {
      * @throws io.blockdb.db.CannotSignException if a majority cannot sign
      */
     public Checkpoint cosignedCheckpoint() throws IOException {
-        return new Cosigning(group, channels, threads.workers).checkpoint(database());
+        return new Cosigning(group, channels, roster).checkpoint(database());
     }
 
     /** Completes once this member has applied everything that was committed anywhere before the call. */
@@ -527,7 +574,12 @@ public final class RaftMember implements AutoCloseable {
      * listed with what is known of it.
      */
     public List<MemberStatus> members() {
-        return membership.members();
+        return roster.members();
+    }
+
+    /** As {@link #members}, at once and a few seconds old. */
+    public List<MemberStatus> recentMembers() {
+        return roster.newest();
     }
 
     /**
@@ -568,7 +620,7 @@ public final class RaftMember implements AutoCloseable {
     void stopServing() {
         entrance.stop("this server is stopping");
         try {
-            membership.handOver();
+            membership.handOver(true);
         } catch (IOException e) {
             LOG.info("no other member took the lead; they elect a leader once this member has stopped");
             LOG.debug("handing over failed", e);

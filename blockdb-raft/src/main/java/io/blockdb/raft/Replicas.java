@@ -49,6 +49,9 @@ public final class Replicas implements AutoCloseable {
     private volatile @Nullable ShardLayout layout;
     private volatile boolean closed;
 
+    /** Whether this member has once held all shards that it should. */
+    private volatile boolean placed;
+
     /**
      * Creates a member that does not run yet. All shards share the memory and the open files that the options give one database.
      *
@@ -65,8 +68,8 @@ public final class Replicas implements AutoCloseable {
                 .withOpenSegmentsMax(Math.max(4, one.openSegmentsMax() / settings.shards()))
                 .withOpenSstablesMax(Math.max(16, one.openSstablesMax() / settings.shards()));
         this.host = new RaftHost(config.at(config.directory(), each), settings);
-        this.local = new LocalReplicas(host);
         this.calls = new Calls(host.channels, workers);
+        this.local = new LocalReplicas(host, calls);
         this.whereabouts = new Whereabouts(config.raftAddress(), local, calls, workers);
         calls.serve(Holder.class, 0, local);
     }
@@ -81,10 +84,15 @@ public final class Replicas implements AutoCloseable {
             RaftMember first = local.openAll();
             host.start(List.of(calls.service()));
             Balancer balancer = new Balancer(calls);
-            repeat(() -> whereabouts.ask().replicas().stream()
-                            .filter(ReplicaStatus::leads)
-                            .count()
-                    < count());
+            repeat(() -> {
+                Census census = whereabouts.ask();
+                whereabouts.cancelCallsToSilent();
+                return !unready().isEmpty()
+                        || census.replicas().stream()
+                                        .filter(ReplicaStatus::leads)
+                                        .count()
+                                < count();
+            });
             repeat(() ->
                     first.isLeader() && first.waitingFor().isEmpty() && balancer.step(whereabouts.ask(), layout()));
             return first;
@@ -180,6 +188,43 @@ public final class Replicas implements AutoCloseable {
     /** The newest {@link #census}. It is about a second old. */
     public Census lastCensus() {
         return whereabouts.newest();
+    }
+
+    /**
+     * Why the next member may not be stopped yet; empty if this one holds and follows all that it should.
+     *
+     * <p>That is each shard that has this member as a voter, also under an id that it has lost. After its start it is also each
+     * shard that is planned for it. Later moves do not count, or a change of the members would make all unready at once.
+     */
+    public String unready() throws IOException {
+        Census census = lastCensus();
+        RaftMember first = host.member(0);
+        ReplicaStatus.Voter self = ReplicaStatus.Voter.of(host.self());
+        if (first == null || !first.waitingFor().isEmpty() || !census.members().contains(self)) {
+            return "this server does not belong to a cluster yet";
+        }
+        Placement planned = placed ? null : census.placement(layout());
+        for (int shard = 0; shard < count(); shard++) {
+            boolean needed = Census.names(census.voters(shard), self.nodeId())
+                    || (planned != null && planned.holders(shard).contains(self.nodeId()));
+            String reason = needed && !local.isLeaving(shard) ? unready(census, shard, self) : "";
+            if (!reason.isEmpty()) {
+                return "shard " + shard + ": " + reason;
+            }
+        }
+        placed = true;
+        return "";
+    }
+
+    private String unready(Census census, int shard, ReplicaStatus.Voter self) {
+        RaftMember member = host.member(shard);
+        if (census.leader(shard) == null) {
+            return "it has no leader with a majority now";
+        }
+        if (member == null || !census.voters(shard).contains(self)) {
+            return "waiting until it is copied to this member";
+        }
+        return member.unready();
     }
 
     /**

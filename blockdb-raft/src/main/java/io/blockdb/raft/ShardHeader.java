@@ -2,7 +2,6 @@ package io.blockdb.raft;
 
 import java.util.Map;
 import java.util.Objects;
-import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
@@ -10,19 +9,24 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 
 /** Leads a call of {@link MemberService} to the replica of a shard. A call without the header is for shard 0. */
 final class ShardHeader {
+    /** How a server begins its refusal of a call for a shard that it lacks. */
+    static final String NOT_HELD = "the member does not hold shard ";
+
     private static final Metadata.Key<String> KEY = Metadata.Key.of("blockdb-shard", Metadata.ASCII_STRING_MARSHALLER);
 
     private ShardHeader() {}
 
-    /** Adds the header to each call. */
-    static ClientInterceptor naming(int shard) {
-        Metadata header = new Metadata();
-        header.put(KEY, Integer.toString(shard));
-        return MetadataUtils.newAttachHeadersInterceptor(header);
+    static void name(Metadata headers, int shard) {
+        if (shard > 0) {
+            headers.put(KEY, Integer.toString(shard));
+        }
+    }
+
+    static int of(Metadata headers) {
+        return Integer.parseInt(Objects.requireNonNullElse(headers.get(KEY), "0"));
     }
 
     /** One service for all shards. The map may change, and must have shard 0. */
@@ -39,7 +43,7 @@ final class ShardHeader {
             MethodDescriptor<Q, A> method,
             Map<Integer, ServerServiceDefinition> services) {
         all.addMethod(method, (call, headers) -> {
-            int shard = Integer.parseInt(Objects.requireNonNullElse(headers.get(KEY), "0"));
+            int shard = of(headers);
             ServerServiceDefinition service = services.get(shard);
             if (service == null) {
                 refuse(call, shard);
@@ -66,6 +70,6 @@ final class ShardHeader {
     }
 
     private static void refuse(ServerCall<?, ?> call, int shard) {
-        call.close(Status.ABORTED.withDescription("the member does not hold shard " + shard), new Metadata());
+        call.close(Status.ABORTED.withDescription(NOT_HELD + shard), new Metadata());
     }
 }

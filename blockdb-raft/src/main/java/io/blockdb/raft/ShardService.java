@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.raft.ReplicaStatus.Voter;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
@@ -107,13 +108,16 @@ public final class ShardService<T> {
                         && !Thread.currentThread().isInterrupted();
                 attempt++) {
             RaftMember member = local.acquire(shard);
-            List<String> holders = member == null ? whereabouts.holders(shard) : List.of();
+            List<Voter> holders = member == null ? whereabouts.holders(shard) : List.of();
             try {
                 if (member != null) {
                     return call.on(implementation.apply(shard, member));
                 }
                 if (!holders.isEmpty()) {
-                    return call.on(calls.at(holders.get(attempt % holders.size()), type, shard, patience));
+                    return whereabouts.callWhileItAnswers(
+                            holders.get(attempt % holders.size()),
+                            shard,
+                            holder -> call.on(calls.at(holder, type, shard, patience)));
                 }
             } catch (NotServedException | OutcomeUnknownException e) {
                 if (!repeatable && e instanceof OutcomeUnknownException) {

@@ -70,17 +70,17 @@ final class Succession {
             return;
         }
         RaftPeer leader = division.getRaftConf().getPeer(id);
-        if (leader == null || !refusesConnections(leader.getAddress()) || !isBestCandidate(division, leader)) {
+        if (leader == null || !refusesConnections(leader) || !isBestCandidate(division, leader)) {
             return;
         }
         LOG.info("the process of the leader {} has ended; this member starts an election", Group.nodeId(id));
         group.standForElection(id);
     }
 
-    private boolean refusesConnections(String address) {
+    private boolean refusesConnections(RaftPeer leader) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             try {
-                MemberService.info(channels.to(address), address, ANSWER_MILLIS);
+                MemberService.info(channels.to(leader), ANSWER_MILLIS);
                 return false;
             } catch (IOException e) {
                 for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -99,7 +99,7 @@ final class Succession {
         Collection<RaftPeer> peers = group.peers();
         List<CompletableFuture<Optional<LogState>>> asked = peers.stream()
                 .filter(peer -> !peer.equals(leader) && !peer.getId().equals(division.getId()))
-                .map(peer -> MemberService.logState(channels, peer.getAddress())
+                .map(peer -> MemberService.logState(channels, peer)
                         .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
                         .handle((state, failure) -> Optional.ofNullable(state)))
                 .toList();

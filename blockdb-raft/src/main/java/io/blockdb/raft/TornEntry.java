@@ -42,8 +42,7 @@ final class TornEntry {
         if (isZero(bytes, end) || hasEntry(bytes, end + 1)) {
             return;
         }
-        Path copy = Files.createTempFile(directory, "torn-", "-" + segment.getFileName());
-        Files.write(copy, bytes);
+        Path copy = LogCopies.keepTorn(directory, segment, bytes);
         try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
             file.truncate(end);
             file.force(true);

@@ -6,15 +6,16 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,10 +34,19 @@ final class Whereabouts {
     private final Calls calls;
     private final Executor workers;
 
-    /** The last answer of each other server, by its address. */
-    private final Map<String, List<ReplicaStatus>> answers = new ConcurrentHashMap<>();
+    /** A busy server may miss one census. */
+    private static final int SILENT_CENSUSES = 2;
 
-    private final Set<String> silent = ConcurrentHashMap.newKeySet();
+    /** The last answer of each other server. */
+    private final Map<Voter, List<ReplicaStatus>> answers = new ConcurrentHashMap<>();
+
+    /** How many censuses in a row each silent server has missed. */
+    private final Map<Voter, Integer> silent = new ConcurrentHashMap<>();
+
+    private final Set<OpenCall> open = ConcurrentHashMap.newKeySet();
+
+    private record OpenCall(Voter server, int shard, Context.CancellableContext context) {}
+
     private volatile Census newest = new Census(List.of(), List.of());
 
     Whereabouts(String ownAddress, LocalReplicas local, Calls calls, Executor workers) {
@@ -54,16 +64,17 @@ final class Whereabouts {
     /** Asks all servers that any replica names. Takes up to a second. */
     Census ask() {
         List<ReplicaStatus> all = new ArrayList<>(local.replicas());
-        Set<String> others = Stream.concat(
-                        all.stream(), newest.replicas().stream().filter(ReplicaStatus::serves))
+        // An address has one server. Shard 0 comes first, because it has the newest id of each.
+        Map<String, Voter> byAddress = new TreeMap<>();
+        Stream.concat(all.stream(), newest.replicas().stream().filter(ReplicaStatus::serves))
                 .flatMap(replica -> replica.voters().stream())
-                .map(Voter::raftAddress)
-                .filter(address -> !address.equals(ownAddress))
-                .collect(Collectors.toCollection(TreeSet::new));
+                .forEach(voter -> byAddress.putIfAbsent(voter.raftAddress(), voter));
+        byAddress.remove(ownAddress);
+        Set<Voter> others = new LinkedHashSet<>(byAddress.values());
         answers.keySet().retainAll(others);
-        silent.retainAll(others);
+        silent.keySet().retainAll(others);
         others.stream()
-                .map(address -> CompletableFuture.supplyAsync(() -> replicasOf(address), workers))
+                .map(server -> CompletableFuture.supplyAsync(() -> replicasOf(server), workers))
                 .toList()
                 .forEach(answer -> all.addAll(answer.join()));
         Census census = new Census(all.get(0).voters(), List.copyOf(all));
@@ -71,39 +82,62 @@ final class Whereabouts {
         return census;
     }
 
-    private List<ReplicaStatus> replicasOf(String address) {
+    private List<ReplicaStatus> replicasOf(Voter server) {
         try {
             List<ReplicaStatus> replicas =
-                    calls.at(address, Holder.class, 0, ANSWER).replicas();
-            answers.put(address, replicas);
-            silent.remove(address);
+                    calls.at(server, Holder.class, 0, ANSWER).replicas();
+            answers.put(server, replicas);
+            silent.remove(server);
             return replicas;
         } catch (IOException e) {
-            LOG.debug("{} does not say which shards it holds", address, e);
-            silent.add(address);
+            LOG.debug("{} does not say which shards it holds", server, e);
+            silent.merge(server, 1, Integer::sum);
             return List.of();
         }
     }
 
-    /** Addresses of the other servers that serve a shard: first those that answer, and of them the leader. */
-    List<String> holders(int shard) {
-        Deque<String> answering = new ArrayDeque<>();
-        List<String> others = new ArrayList<>();
-        answers.forEach((address, replicas) -> {
+    /** The other servers that serve a shard: first those that answer, and of them the leader. */
+    List<Voter> holders(int shard) {
+        Deque<Voter> answering = new ArrayDeque<>();
+        List<Voter> others = new ArrayList<>();
+        answers.forEach((server, replicas) -> {
             for (ReplicaStatus replica : replicas) {
                 if (replica.shard() != shard || !replica.serves()) {
                     continue;
                 }
-                if (silent.contains(address)) {
-                    others.add(address);
+                if (silent.containsKey(server)) {
+                    others.add(server);
                 } else if (replica.leads()) {
-                    answering.addFirst(address);
+                    answering.addFirst(server);
                 } else {
-                    answering.addLast(address);
+                    answering.addLast(server);
                 }
             }
         });
         answering.addAll(others);
         return List.copyOf(answering);
+    }
+
+    /** Makes a call to a holder of a shard. {@link #cancelCallsToSilent} may end it, as if its answer was lost. */
+    <R> R callWhileItAnswers(Voter server, int shard, ShardService.Call<Voter, R> call) throws IOException {
+        OpenCall running = new OpenCall(server, shard, Context.ROOT.withCancellation());
+        Context before = running.context().attach();
+        open.add(running);
+        try {
+            return call.on(server);
+        } finally {
+            open.remove(running);
+            running.context().detachAndCancel(before, null);
+        }
+    }
+
+    /** Ends the calls to silent servers for which another holder can answer. */
+    void cancelCallsToSilent() {
+        for (OpenCall call : open) {
+            if (silent.getOrDefault(call.server(), 0) >= SILENT_CENSUSES
+                    && holders(call.shard()).stream().anyMatch(holder -> !silent.containsKey(holder))) {
+                call.context().cancel(null);
+            }
+        }
     }
 }

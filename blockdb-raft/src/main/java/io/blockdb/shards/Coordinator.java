@@ -12,6 +12,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.Blocking;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HexFormat;

@@ -2,6 +2,7 @@ package io.blockdb.shards;
 
 import io.blockdb.db.Commit;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.Blocking;
 import io.blockdb.raft.ShardService.Call;
 import java.io.IOException;
 import java.util.ArrayList;

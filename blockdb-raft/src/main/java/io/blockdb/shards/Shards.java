@@ -11,6 +11,7 @@ import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Transactions;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.Blocking;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.NotServedException;
 import io.blockdb.raft.RaftMember;

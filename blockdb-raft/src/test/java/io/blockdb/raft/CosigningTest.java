@@ -20,14 +20,9 @@ final class CosigningTest {
                     "both can sign",
                     () -> members.member("a").canSign() && members.member("b").canSign());
             for (String name : List.of("a", "b")) {
-                String note = members.member(name).cosignedCheckpoint().note();
-                assertEquals(
-                        2,
-                        note.lines()
-                                .filter(line -> line.startsWith("— "))
-                                .distinct()
-                                .count(),
-                        note);
+                List<String> signatures =
+                        Members.signatures(members.member(name).cosignedCheckpoint());
+                assertEquals(2, signatures.size(), signatures::toString);
             }
         }
     }

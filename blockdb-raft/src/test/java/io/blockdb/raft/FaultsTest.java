@@ -7,11 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
-import io.blockdb.io.Environment;
-import io.blockdb.io.FileSystem;
+import io.blockdb.testing.Directories;
 import java.io.IOException;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -19,7 +16,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -71,84 +67,31 @@ class FaultsTest {
         Files.write(segment, longer);
     }
 
-    @Test
-    void aMemberWithAnotherHistoryStopsServing() throws IOException {
-        try (Members members = Members.formed(root)) {
-            String other = members.follower();
-            members.stop(other);
-            try (BlockDb alone = BlockDb.open(members.directory(other), Members.OPTIONS.withCheckpointAtClose(false))) {
-                put(alone, "written past the cluster");
-            }
-            RaftMember member = members.start(other);
-            String leader = members.leader();
-            Members.await(other + " notices", () -> {
-                put(members.database(leader), "key " + System.nanoTime());
-                return member.failure() instanceof DivergedHistoryException;
-            });
-            IllegalStateException refused = assertThrows(IllegalStateException.class, member::database);
-            assertTrue(refused.getMessage().contains("the ledgers of this cluster differ"), refused.getMessage());
-            members.stop(other);
-            members.assertIdentical();
-        }
-    }
-
-    /** The real disk, which can pretend to have less free space. */
-    private static final class SmallDisk {
-        private static final long REAL = -1;
-
-        final AtomicLong free = new AtomicLong(REAL);
-        private final Environment system = Environment.system();
-
-        private final FileSystem files = (FileSystem) Proxy.newProxyInstance(
-                FileSystem.class.getClassLoader(), new Class<?>[] {FileSystem.class}, (proxy, method, arguments) -> {
-                    if (free.get() != REAL && method.getName().equals("usableSpace")) {
-                        return free.get();
-                    }
-                    try {
-                        return method.invoke(system.fileSystem(), arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getCause();
-                    }
-                });
-
-        /** Starts three members. The third has this disk, and follows. */
-        void start(Members members, long reserve) throws IOException {
-            members.start("a");
-            members.start("b");
-            RaftMember small = members.start(members.config(
-                    "c",
-                    members.peersOf("c"),
-                    false,
-                    Members.OPTIONS
-                            .withDiskReserve(reserve)
-                            .withEnvironment(new Environment(files, system.clock(), system.randomness()))));
-            put(members.database("a"), "before");
-            // Two members lose their majority with the first fault, so all three have to be there before.
-            members.database("b");
-            members.database("c");
-            small.awaitCurrent().join();
-            if (small.isLeader()) {
-                small.remove("c");
-                members.member("a").add("c", members.address("c"));
-                members.database("c");
-            }
-        }
+    /** Starts three members. The third has the disk, and follows. */
+    private static void start(Members members, HookedDisk disk) throws IOException {
+        members.start("a");
+        members.start("b");
+        members.start(members.config("c", members.peersOf("c"), false, disk.options()));
+        // Two members lose their majority with the first fault, so all three have to be there before.
+        members.awaitSettled();
+        members.makeLeader("a");
+        put(members.database("c"), "before");
     }
 
     @Test
     void aMemberWithAFullDiskGoesOnWhenThereIsRoom() throws IOException {
-        SmallDisk disk = new SmallDisk();
+        HookedDisk disk = new HookedDisk();
         try (Members members = new Members(root, "a", "b", "c")) {
-            disk.start(members, 0);
+            start(members, disk);
             RaftMember small = members.member("c");
             BlockDb database = members.database("c");
-            disk.free.set(0);
+            disk.free = 0;
             put(members.database("a"), "while it is full");
             put(members.database("b"), "too");
             Members.await("c has no room", () -> small.delay() != null);
             assertArrayEquals(Members.bytes("v"), database.get(Members.bytes("before")));
             assertNull(database.get(Members.bytes("too")));
-            disk.free.set(SmallDisk.REAL);
+            disk.free = HookedDisk.REAL;
             Members.await("c goes on", () -> small.delay() == null);
             put(members.database("c"), "after");
             members.assertIdentical();
@@ -159,11 +102,12 @@ class FaultsTest {
     @Test
     void aMemberWhoseLedgerHasNoRoomKeepsItsVote() throws IOException {
         long reserve = 64 << 20;
-        SmallDisk disk = new SmallDisk();
+        HookedDisk disk = new HookedDisk();
         try (Members members = new Members(root, "a", "b", "c")) {
-            disk.start(members, reserve);
+            disk.reserve = reserve;
+            start(members, disk);
             RaftMember small = members.member("c");
-            disk.free.set(reserve - 1);
+            disk.free = reserve - 1;
             String leader = members.leader();
             Random random = new Random(1);
             byte[] large = new byte[1 << 20];
@@ -176,7 +120,7 @@ class FaultsTest {
             members.stop(leader.equals("a") ? "b" : "a");
             put(members.database(leader), "with the vote of c");
             assertNull(small.failure());
-            disk.free.set(SmallDisk.REAL);
+            disk.free = HookedDisk.REAL;
             Members.await("c goes on", () -> small.delay() == null);
             put(members.database("c"), "after");
             members.assertIdentical();
@@ -192,27 +136,19 @@ class FaultsTest {
             String follower = members.follower();
             members.stop(follower);
             Path copy = root.resolve("copy");
-            copy(members.directory(follower), copy);
+            Directories.copy(members.directory(follower), copy);
             members.start(follower);
             for (int i = 0; i < 10; i++) {
                 put(members.database(follower), "lost " + i);
             }
             members.stop(follower);
             members.wipe(follower);
-            copy(copy, members.directory(follower));
+            Directories.copy(copy, members.directory(follower));
             // Fails if the member does not get the entries before writes give up.
             members.start(follower).awaitCurrent().join();
             assertArrayEquals(Members.bytes("v"), members.database(follower).get(Members.bytes("lost 9")));
             put(members.database(follower), "after");
             members.assertIdentical();
-        }
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file).toString()));
-            }
         }
     }
 

@@ -17,7 +17,8 @@ class FormationTest {
     private static final List<String> ADDRESSES = List.of("first:1", "second:1");
 
     private static MemberInfo node(String id, UUID group, String ledger, long blocks) {
-        return new MemberInfo(id, id + ":1", "", group, "", "", 0, "", ledger, blocks, "", 0, false, 0);
+        return new MemberInfo(
+                id, id + ":1", "", group, "", "", 0, "", ledger, blocks, "", 0, false, 0, MemberInfo.Details.UNKNOWN);
     }
 
     private static MemberInfo empty(String id) {
@@ -47,17 +48,15 @@ class FormationTest {
 
     @Test
     void theSmallestNameFormsAnEmptyCluster() throws IOException {
-        assertInstanceOf(Formation.Step.Form.class, decide(empty("a"), false, empty("b"), empty("c")));
-        assertEquals("waiting for a to form the cluster", wait(decide(empty("b"), false, empty("a"), empty("c"))));
+        assertEquals(new Formation.Step.Form(empty("a")), decide(empty("a"), false, empty("b"), empty("c")));
+        assertEquals(new Formation.Step.Form(empty("a")), decide(empty("b"), false, empty("a"), empty("c")));
     }
 
     @Test
     void theLongestLedgerFormsTheCluster() throws IOException {
         MemberInfo longest = node("c", null, "11", 7);
-        assertInstanceOf(Formation.Step.Form.class, decide(longest, false, empty("a"), node("b", null, "11", 6)));
-        assertEquals(
-                "waiting for c to form the cluster",
-                wait(decide(node("b", null, "11", 6), false, empty("a"), longest)));
+        assertEquals(new Formation.Step.Form(longest), decide(longest, false, empty("a"), node("b", null, "11", 6)));
+        assertEquals(new Formation.Step.Form(longest), decide(node("b", null, "11", 6), false, empty("a"), longest));
     }
 
     @Test

@@ -6,19 +6,22 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.testing.Directories;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Together;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 
 /** Members of one cluster in this process, on ports of the loopback address. */
 final class Members implements AutoCloseable {
@@ -170,11 +173,53 @@ final class Members implements AutoCloseable {
     }
 
     void wipe(String name) throws IOException {
-        try (Stream<Path> files = Files.walk(directory(name))) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(file);
+        Directories.delete(directory(name));
+    }
+
+    /** Waits until every running member has a key and needs nothing more from the others. */
+    void awaitSettled() {
+        running.forEach((name, member) ->
+                await(name + " is ready", () -> member.unready().isEmpty() && member.canSign()));
+    }
+
+    void makeLeader(String name) {
+        await(name + " leads", () -> {
+            Group leading = member(leader()).group();
+            RaftPeer wanted = Objects.requireNonNull(leading.find(name));
+            try {
+                if (!leading.isSelf(wanted)) {
+                    leading.handOver(wanted);
+                }
+            } catch (IOException e) {
+                return false; // An election has come between.
             }
-        }
+            return member(name).isLeader();
+        });
+    }
+
+    RaftServer.Division division(String name) {
+        return Objects.requireNonNull(member(name).group().division());
+    }
+
+    /** Deletes the entries that a member's log has now. */
+    void purgeLog(String name) throws IOException {
+        member(name).awaitCurrent().join();
+        RaftLog log = division(name).getRaftLog();
+        long last = log.getLastCommittedIndex();
+        OpenLogFile.close(log, last);
+        database(name).put(bytes("purged " + last + " on " + name), bytes("v"));
+        member(name).group().compactLog();
+        await("the log is purged", () -> log.getStartIndex() > last);
+    }
+
+    /** The signature lines of a checkpoint, each once. */
+    static List<String> signatures(Checkpoint checkpoint) {
+        return checkpoint
+                .note()
+                .lines()
+                .filter(line -> line.startsWith("— "))
+                .distinct()
+                .toList();
     }
 
     /** All running members hold the same ledger, and it checks out on each. */

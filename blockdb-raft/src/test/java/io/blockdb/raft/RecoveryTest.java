@@ -20,12 +20,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -88,17 +85,20 @@ class RecoveryTest {
     @Test
     void entriesWhoseBlocksWereFetchedAreNotAppliedAgain() throws IOException {
         try (Members members = Members.formed(root);
-                Channels channels = new Channels(null)) {
+                Channels channels = new Channels(null, shard -> Identity.UNKNOWN)) {
             createTable(members);
-            String leader = members.leader();
             String follower = members.follower();
-            LedgerStateMachine machine =
-                    (LedgerStateMachine) division(members, follower).getStateMachine();
-
-            machine.append(ledger -> {
+            String leader = members.leader();
+            RaftMember behind = members.member(follower);
+            behind.group().restart(() -> {
                 put(members, leader, "first");
                 put(members, leader, "second");
-                CatchUp.fetch(channels, members.address(leader), List.of(), ledger, machine::append);
+                CatchUp.fetch(
+                        channels,
+                        members.address(leader),
+                        List.of(),
+                        behind.openDatabase().engine(),
+                        0);
             });
 
             put(members, leader, "third");
@@ -112,6 +112,7 @@ class RecoveryTest {
     }
 
     @Test
+    @Tag("full")
     void aMemberBehindThePurgedLogFetchesTheLargestBlock() throws IOException {
         try (Members members = Members.formed(root)) {
             createTable(members);
@@ -121,7 +122,7 @@ class RecoveryTest {
             new Random(1).nextBytes(largest);
             members.database(members.follower()).put(ACCOUNTS, KEY, largest);
             for (String name : members.running.keySet()) {
-                purge(members, name);
+                members.purgeLog(name);
             }
 
             members.start(away);
@@ -130,16 +131,6 @@ class RecoveryTest {
             put(members, away, "after");
             members.assertIdentical();
         }
-    }
-
-    private static void purge(Members members, String name) throws IOException {
-        members.member(name).awaitCurrent().join();
-        RaftLog log = division(members, name).getRaftLog();
-        long last = log.getLastCommittedIndex();
-        OpenLogFile.close(log, last);
-        members.database(name).put(bytes("purged on " + name), KEY);
-        members.member(name).group().compactLog();
-        Members.await("the log is purged", () -> log.getStartIndex() > last);
     }
 
     @Test
@@ -154,8 +145,8 @@ class RecoveryTest {
             flip(raft, "rots in the log");
 
             IOException refused = assertThrows(IOException.class, () -> members.start(damaged));
-            assertTrue(refused.getMessage().contains("If a file in " + raft + " is damaged"), refused.getMessage());
-            Files.move(raft, root.resolve("away"));
+            assertTrue(refused.getMessage().contains("cluster recover --rejoin"), refused.getMessage());
+            Files.writeString(raft.resolve("RECOVER"), "rejoin");
             members.start(damaged);
 
             assertEquals(2, revisions(members, damaged));
@@ -184,10 +175,6 @@ class RecoveryTest {
 
             members.assertIdentical();
         }
-    }
-
-    private static RaftServer.Division division(Members members, String name) {
-        return Objects.requireNonNull(members.member(name).group().division());
     }
 
     /** Changes one bit of a text in the files of a directory. */

@@ -40,14 +40,12 @@ class SecurityTest {
             assertArrayEquals(Members.bytes("v"), members.database("b").get(Members.bytes("k")));
 
             String address = members.address("a");
-            try (Channels same = new Channels(MemberTls.of(SECRET));
-                    Channels other = new Channels(MemberTls.of(OTHER));
-                    Channels plain = new Channels(null)) {
-                assertEquals(
-                        "a",
-                        MemberService.info(same.to(address), address, 5_000).nodeId());
-                assertThrows(IOException.class, () -> MemberService.info(other.to(address), address, 5_000));
-                assertThrows(IOException.class, () -> MemberService.info(plain.to(address), address, 5_000));
+            try (Channels same = new Channels(MemberTls.of(SECRET), shard -> Identity.UNKNOWN);
+                    Channels other = new Channels(MemberTls.of(OTHER), shard -> Identity.UNKNOWN);
+                    Channels plain = new Channels(null, shard -> Identity.UNKNOWN)) {
+                assertEquals("a", MemberService.info(same.to(address), 5_000).nodeId());
+                assertThrows(IOException.class, () -> MemberService.info(other.to(address), 5_000));
+                assertThrows(IOException.class, () -> MemberService.info(plain.to(address), 5_000));
             }
         }
     }
@@ -55,7 +53,7 @@ class SecurityTest {
     @Test
     void theServicesOfRatisForClientsAreRefused() throws IOException {
         try (Members members = new Members(root, "a");
-                Channels channels = new Channels(null)) {
+                Channels channels = new Channels(null, shard -> Identity.UNKNOWN)) {
             members.start("a");
             AdminProtocolServiceGrpc.AdminProtocolServiceBlockingStub admin =
                     AdminProtocolServiceGrpc.newBlockingStub(channels.to(members.address("a")));

@@ -74,16 +74,17 @@ class TimesTest {
 
     @Test
     void theTimeOnTheWayIsNoDifference() {
-        assertEquals(0, Membership.offset(100, 105, 110));
-        assertEquals(10, Membership.offset(100, 120, 110));
-        assertEquals(-10, Membership.offset(100, 90, 110));
+        assertEquals(0, Roster.offset(100, 105, 110));
+        assertEquals(10, Roster.offset(100, 120, 110));
+        assertEquals(-10, Roster.offset(100, 90, 110));
     }
 
     @Test
     void aHeartbeatIsAtMostHalfOfTheElectionTimeout() {
         Duration second = Duration.ofSeconds(1);
         assertEquals(Duration.ofMillis(500), MemberTimes.of(second).heartbeat());
-        assertThrows(IllegalArgumentException.class, () -> new MemberTimes(Duration.ofMillis(501), second, second));
+        assertThrows(
+                IllegalArgumentException.class, () -> new MemberTimes(Duration.ofMillis(501), second, second, second));
     }
 
     @Test
@@ -105,7 +106,8 @@ class TimesTest {
      */
     @Test
     void theLeaderSendsHeartbeatsAsOftenAsAsked() throws IOException {
-        MemberTimes times = new MemberTimes(Duration.ofMillis(20), Duration.ofHours(1), Duration.ofSeconds(1));
+        MemberTimes times =
+                new MemberTimes(Duration.ofMillis(20), Duration.ofHours(1), Duration.ofSeconds(1), Duration.ZERO);
         try (Members members = new Members(root, "a", "b")) {
             for (String name : List.of("a", "b")) {
                 members.start(members.config(name, members.peersOf(name), false).withTimes(times));

@@ -124,10 +124,6 @@ final class ClusterJoin {
     }
 
     private void requireSettings(String address) throws IOException {
-        if (files.wasMember()) {
-            throw new IOException(config.database().dataDir()
-                    + " belongs to a member of a cluster: restart the server with its --peers or --join");
-        }
         int port = config.server().port();
         if (port == 0 || (config.cluster().raftPort() == 0 && Peer.raftPort(port) > PORT_MAX)) {
             throw new IOException("a member needs fixed ports for clients and for members, but server.port is " + port

@@ -169,8 +169,11 @@ final class Command {
         }
         out.println("Authentication: " + (config.auth().enabled() ? "on" : "off"));
         if (config.auth().enabled() && !administered) {
-            err.println("Warning: authentication is on, but there is no admin: stop the server, and create one with"
-                    + " 'blockdb-cli -d DIR auth add-principal NAME --role admin' and 'auth set-password NAME'");
+            err.println("Warning: authentication is on, but there is no admin: "
+                    + (server.isClustered()
+                            ? "start one member without authentication, and create one with 'blockdb-cli --url URL"
+                            : "stop the server, and create one with 'blockdb-cli -d DIR")
+                    + " auth add-principal NAME --role admin' and 'auth set-password NAME'");
         }
         String host = config.server().host();
         out.println(

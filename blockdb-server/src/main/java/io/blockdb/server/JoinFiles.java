@@ -50,11 +50,11 @@ final class JoinFiles {
         this.joined = raft.resolve("JOINED");
     }
 
-    /** Adds the cluster that this directory has joined to the settings, unless they name a cluster themselves. */
+    /** Adds the cluster that this directory belongs to, unless the settings name one themselves. */
     ServerConfig applyTo(ServerConfig config) throws IOException {
         Path file = Files.exists(joining) ? joining : joined;
         if (config.cluster().clustered() || !Files.exists(file)) {
-            return config;
+            return MemberDirectory.applyTo(config);
         }
         String address = new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
         if (!Peer.isAddress(address)) {
@@ -62,11 +62,6 @@ final class JoinFiles {
                     + "'. Correct the file, or start the server with --join");
         }
         return config.joining(address);
-    }
-
-    /** Whether a member of a cluster has used this directory. */
-    boolean wasMember() {
-        return Files.exists(raft.resolve("PEER"));
     }
 
     /** Whether the member has received a block of the cluster's ledger. */

@@ -44,9 +44,10 @@ final class Logs {
     private static final List<String> TALKATIVE =
             List.of("org.eclipse.jetty", "io.javalin", "net.openhft", "org.apache.ratis");
 
-    /** What Ratis repeats about absent members and short pauses. BlockDB itself reports each absence once. */
+    /** What Ratis repeats about absent members, names without an address and short pauses. BlockDB itself reports each absence once. */
     private static final List<String> REPETITIVE = List.of(
             "org.apache.ratis.grpc.server",
+            "org.apache.ratis.thirdparty.io.grpc.internal.ManagedChannelImpl",
             "org.apache.ratis.server.RaftServer$Division",
             "org.apache.ratis.util.JvmPauseMonitor");
 

@@ -2,6 +2,7 @@ package io.blockdb.server;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.Clocks;
+import io.blockdb.io.Environment;
 import io.blockdb.server.config.FileFailure;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.Route;
@@ -25,6 +26,7 @@ public final class Server implements AutoCloseable {
     private static final long SAY_AFTER_MILLIS = 500;
 
     private final ServerConfig config;
+    private final Environment environment;
     private final JoinFiles files;
     private final CompletableFuture<IOException> failure = new CompletableFuture<>();
     private volatile Serving serving;
@@ -35,8 +37,9 @@ public final class Server implements AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
-    private Server(ServerConfig config, JoinFiles files, Serving serving) {
+    private Server(ServerConfig config, Environment environment, JoinFiles files, Serving serving) {
         this.config = config;
+        this.environment = environment;
         this.files = files;
         this.serving = serving;
     }
@@ -66,11 +69,17 @@ public final class Server implements AutoCloseable {
      * @throws IOException if a certificate cannot be used
      */
     static Server listen(ServerConfig config) throws IOException {
+        return listen(config, Environment.system());
+    }
+
+    /** As {@link #listen(ServerConfig)}, with another disk or clock. */
+    static Server listen(ServerConfig config, Environment environment) throws IOException {
         Certificates certificates =
                 Certificates.read(config.tls(), Clocks.calendar().instant());
         JoinFiles files = new JoinFiles(config.database().dataDir());
         files.recover();
-        Server server = new Server(config, files, Serving.start(files.applyTo(config), certificates));
+        Server server =
+                new Server(config, environment, files, Serving.start(files.applyTo(config), certificates, environment));
         try {
             if (config.redis().enabled()) {
                 server.startRedis(certificates);
@@ -128,7 +137,7 @@ public final class Server implements AutoCloseable {
             if (!changed) {
                 files.recover();
             }
-            serving = Serving.start(files.applyTo(config), serving.shown().get());
+            serving = Serving.start(files.applyTo(config), serving.shown().get(), environment);
             if (!isClustered()) {
                 node().awaitOpen();
             }

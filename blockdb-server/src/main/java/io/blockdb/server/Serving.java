@@ -3,6 +3,7 @@ package io.blockdb.server;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
+import io.blockdb.io.Environment;
 import io.blockdb.server.config.Exposure;
 import io.blockdb.server.config.FileHandles;
 import io.blockdb.server.config.ServerConfig;
@@ -47,7 +48,8 @@ record Serving(
         AtomicReference<@Nullable Certificates> shown)
         implements AutoCloseable {
     /** Listens for HTTP, and returns while the database is still being opened. */
-    static Serving start(ServerConfig config, @Nullable Certificates certificates) throws IOException {
+    static Serving start(ServerConfig config, @Nullable Certificates certificates, Environment environment)
+            throws IOException {
         InstantSource clock = Clocks.calendar();
         Warnings warnings = new Warnings();
         Exposure.of(config).warnings().forEach(warnings::raise);
@@ -58,7 +60,8 @@ record Serving(
             warnings.raise("file_handles", tooFew);
         }
         Timings timings = new Timings();
-        Node node = startNode(config, handles.options(config).withTimings(timings));
+        Node node =
+                startNode(config, handles.options(config).withTimings(timings).withEnvironment(environment));
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
         Feed feed = Feed.of(node, FeedLimits.of(config.limits()));
         feed.bindTo(metrics);

@@ -38,7 +38,7 @@ class ArchitectureTest {
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
-            "", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io"),
+            "", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft"),
             ".http",
                     List.of(
                             "io.javalin..",

@@ -77,7 +77,7 @@ class JoinFilesTest {
         assertEquals("own", Files.readString(root.resolve(SEGMENT)));
         assertEquals("own", Files.readString(root.resolve("keys/ANCHOR")));
         assertFalse(files.applyTo(ServerConfig.defaults()).cluster().clustered());
-        assertFalse(files.wasMember());
+        assertFalse(Files.exists(root.resolve("raft/PEER")));
     }
 
     private void write(String name, String text) throws IOException {

@@ -101,7 +101,8 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Opens the database in a directory. Creates one if there is none, unless the options forbid that.
+     * Opens the database in a directory. Creates one if there is none, unless the options forbid that. In the
+     * directory of a member of a cluster, every write throws a {@link ReadOnlyException}.
      *
      * @throws NoDatabaseException if there is no database and the options forbid creating one
      * @throws NotADatabaseException if the directory holds other files; nothing was changed
@@ -113,8 +114,18 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException if a file cannot be read or written
      */
     public static BlockDb open(Path directory, Options options) throws IOException {
-        BlockDb database = open(directory, options, engine -> new LocalReplication(engine, options));
+        StoppedMember member = !options.readOnly()
+                        && DataDirectory.belongsToMember(options.environment().fileSystem(), directory)
+                ? new StoppedMember(directory)
+                : null;
+        BlockDb database =
+                open(directory, options, engine -> member != null ? member : new LocalReplication(engine, options));
         if (database.engine.head() == null && !options.readOnly()) {
+            if (member != null) {
+                try (database) {
+                    throw member.refusal();
+                }
+            }
             new Founding(database.directory, options, database.engine).runOrClose(database);
         }
         return database;

@@ -193,20 +193,46 @@ public final class ShardLedger {
         return found;
     }
 
+    /**
+     * The ids of the transactions that are committed here and need an entry that another shard does not have. That
+     * happens if a shard has lost its newest blocks.
+     *
+     * @param entries how many entries each shard has
+     */
+    public List<String> brokenTransactions(List<Long> entries) throws IOException {
+        ShardLayout layout = Objects.requireNonNull(layout(), "this ledger is no shard");
+        List<String> broken = new ArrayList<>();
+        try (Cursor outcomes = views.snapshot().cursor(SystemTables.TRANSACTIONS, KeyRange.all())) {
+            while (outcomes.next()) {
+                Map<LedgerId, Long> needs = new HashMap<>();
+                addNeeds(outcomes.value(), needs);
+                if (needs.entrySet().stream()
+                        .anyMatch(need -> need.getValue() >= entries.get(layout.shardOf(need.getKey())))) {
+                    broken.add(new String(outcomes.key(), UTF_8));
+                }
+            }
+        }
+        return broken;
+    }
+
     private Map<LedgerId, Long> needsOf(LedgerBlock block) throws IOException {
         Map<LedgerId, Long> needs = new HashMap<>();
         for (int i = 0; i < block.entryCount(); i++) {
             if (block.leaf(i).isOf(SystemTables.TRANSACTIONS)) {
-                byte[] value = blocks.value(block, i).value();
-                DoneRecord done = DoneRecord.parse(value);
-                CommitRecord decision = CommitRecord.parse(value);
-                if (done != null) {
-                    needs.merge(done.home(), done.decision(), Math::max);
-                } else if (decision != null) {
-                    decision.parts().forEach(part -> needs.merge(part.ledger(), part.prepared(), Math::max));
-                }
+                addNeeds(blocks.value(block, i).value(), needs);
             }
         }
         return needs;
+    }
+
+    /** @param outcome a value of {@code _tx} */
+    private static void addNeeds(byte[] outcome, Map<LedgerId, Long> needs) {
+        DoneRecord done = DoneRecord.parse(outcome);
+        CommitRecord decision = CommitRecord.parse(outcome);
+        if (done != null) {
+            needs.merge(done.home(), done.decision(), Math::max);
+        } else if (decision != null) {
+            decision.parts().forEach(part -> needs.merge(part.ledger(), part.prepared(), Math::max));
+        }
     }
 }

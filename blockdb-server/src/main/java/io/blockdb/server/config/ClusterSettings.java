@@ -108,6 +108,13 @@ final class ClusterSettings {
             "1000",
             "Milliseconds by which the clocks of two nodes may differ before that is reported.",
             "A node whose clock differs from most others by more does not lead.");
+    static final Setting<Duration> WATCHDOG_TIMEOUT = new Setting<>(
+            SECTION,
+            "watchdog_timeout",
+            Kinds.time(Duration.ZERO, Duration.ofHours(1), Duration.ofSeconds(1)),
+            "20",
+            "Seconds without progress after which a node that is behind opens new connections, and after as many again",
+            "restarts Raft. 0: it does neither.");
     static final Setting<Integer> SHARDS = new Setting<>(
                     SECTION,
                     "shards",
@@ -154,6 +161,7 @@ final class ClusterSettings {
             HEARTBEAT_INTERVAL,
             ELECTION_TIMEOUT,
             MAX_CLOCK_SKEW,
+            WATCHDOG_TIMEOUT,
             SHARDS,
             REPLICATION_FACTOR,
             MOVE_BYTES_PER_SECOND,
@@ -199,6 +207,8 @@ final class ClusterSettings {
                 values.get(REPLICATION_FACTOR),
                 values.get(MOVE_BYTES_PER_SECOND),
                 values.get(ENABLE_TRANSACTIONS),
-                values.get(TRANSACTION_TIMEOUT));
+                values.get(TRANSACTION_TIMEOUT),
+                values.get(WATCHDOG_TIMEOUT),
+                false);
     }
 }

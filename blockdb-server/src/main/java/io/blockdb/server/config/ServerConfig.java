@@ -210,6 +210,8 @@ public record ServerConfig(
      * @param moveBytesPerSecond how fast this node copies a shard; 0: without a limit
      * @param enableTransactions whether transactions that span several requests are available
      * @param transactionTimeout time after which an unfinished transaction is rolled back
+     * @param watchdogTimeout how long a replica may make no progress before it repairs itself; zero: it never does
+     * @param member whether the data directory is that of a member, whatever the settings say
      */
     public record Cluster(
             String nodeId,
@@ -228,10 +230,12 @@ public record ServerConfig(
             int replicationFactor,
             long moveBytesPerSecond,
             boolean enableTransactions,
-            Duration transactionTimeout) {
+            Duration transactionTimeout,
+            Duration watchdogTimeout,
+            boolean member) {
         /** Whether this node is part of a cluster, or is about to join one. */
         public boolean clustered() {
-            return !peers.isEmpty() || join != null || shards > 1;
+            return !peers.isEmpty() || join != null || shards > 1 || member;
         }
 
         /** Whether the nodes share a secret. */
@@ -332,25 +336,55 @@ public record ServerConfig(
 
     /** The same settings with {@code cluster.join} set to the address of a member. */
     public ServerConfig joining(String address) {
-        Cluster joining = new Cluster(
+        return with(
                 cluster.nodeId,
-                cluster.name,
-                cluster.peers,
                 cluster.own,
                 address,
                 cluster.raftPort,
+                cluster.shards,
+                cluster.replicationFactor,
+                false);
+    }
+
+    /**
+     * The same settings for the member that a data directory belongs to.
+     *
+     * @param own where the other members look for it; null if that is not known
+     */
+    public ServerConfig asMember(String nodeId, @Nullable Peer own, int shards, int replicationFactor) {
+        int raftPort = cluster.raftPort == 0 && own != null ? own.raftPort() : cluster.raftPort;
+        return with(nodeId, own, null, raftPort, shards, replicationFactor, true);
+    }
+
+    private ServerConfig with(
+            String nodeId,
+            @Nullable Peer own,
+            @Nullable String join,
+            int raftPort,
+            int shards,
+            int replicationFactor,
+            boolean member) {
+        Cluster changed = new Cluster(
+                nodeId,
+                cluster.name,
+                cluster.peers,
+                own,
+                join,
+                raftPort,
                 cluster.secret,
                 cluster.secretFile,
                 cluster.certificate,
                 cluster.heartbeatInterval,
                 cluster.electionTimeout,
                 cluster.maxClockSkew,
-                cluster.shards,
-                cluster.replicationFactor,
+                shards,
+                replicationFactor,
                 cluster.moveBytesPerSecond,
                 cluster.enableTransactions,
-                cluster.transactionTimeout);
-        return new ServerConfig(database, server, tls, limits, joining, auth, logging, redis);
+                cluster.transactionTimeout,
+                cluster.watchdogTimeout,
+                member);
+        return new ServerConfig(database, server, tls, limits, changed, auth, logging, redis);
     }
 
     /** The engine's options for these settings. */

@@ -4,9 +4,11 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.BlockDb;
 import io.blockdb.raft.Move;
 import io.blockdb.server.config.Peer;
+import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.node.ShardStatus;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -121,16 +123,34 @@ final class ClusterResource {
         }));
     }
 
+    /** A cluster that has lost a member still answers 200, because load balancers ask here. */
     private void health(Context ctx) {
         ClusterStatus cluster = node.cluster();
-        boolean healthy = node.status().ready();
-        ctx.status(healthy ? 200 : 503);
+        // With one ledger, the members have just been asked.
+        ClusterHealth health = node.clusterHealth(node.shards() != null);
+        NodeStatus own = node.status();
+        boolean serves = own.ready() && health.available();
+        String problems = health.text(node.shards() != null);
+        String cause = own.ready() || problems.contains(own.cause())
+                ? problems
+                : own.cause() + (problems.isEmpty() ? "" : "; " + problems);
+        ctx.status(serves ? 200 : 503);
         ctx.contentType("application/json").result(Json.object(json -> {
-            json.writeBooleanField("success", healthy);
-            json.writeStringField("status", healthy ? "healthy" : "unhealthy");
+            json.writeBooleanField("success", serves);
+            json.writeStringField("status", !serves ? "unhealthy" : cause.isEmpty() ? "healthy" : "degraded");
             json.writeNumberField("members", cluster.members().size());
             json.writeStringField("leader", cluster.leader());
-            json.writeStringField("cause", node.status().cause());
+            json.writeStringField("cause", cause);
+            json.writeNumberField("losses_survived", health.lossesSurvived());
+            json.writeArrayFieldStart("problems");
+            for (ClusterHealth.Problem problem : health.problems()) {
+                json.writeStartObject();
+                json.writeNumberField("shard", problem.shard());
+                json.writeStringField("member", problem.member());
+                json.writeStringField("reason", problem.reason());
+                json.writeEndObject();
+            }
+            json.writeEndArray();
         }));
     }
 

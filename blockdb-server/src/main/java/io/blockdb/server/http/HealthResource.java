@@ -51,12 +51,13 @@ final class HealthResource {
 
     private void ready(Context ctx) {
         NodeStatus status = node.status();
-        if (!status.ready()) {
+        String cause = status.ready() ? node.unready() : status.cause();
+        if (!status.ready() || !cause.isEmpty()) {
             throw new Problem(
                             status.state() == NodeStatus.State.DISK_FULL
                                     ? Problem.Kind.DISK_FULL
                                     : Problem.Kind.NOT_READY,
-                            status.cause())
+                            cause)
                     .with("state", Shown.state(status))
                     .retryAfter(1);
         }

@@ -8,6 +8,7 @@ import io.blockdb.db.PageCacheUse;
 import io.blockdb.db.Stats;
 import io.blockdb.db.Timings;
 import io.blockdb.db.TransactionCounts;
+import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.ClusterRole;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
@@ -56,6 +57,9 @@ final class DatabaseCollector implements MultiCollector {
         NodeShards shards = node.shards();
         Stats stats = shards == null ? oneLedger(families) : allShards(families, shards);
         node(families, stats);
+        if (node.clusterRole() != null) {
+            health(families, node.clusterHealth(false));
+        }
         stages(families);
         if (stats != null) {
             server(families, stats);
@@ -166,8 +170,47 @@ final class DatabaseCollector implements MultiCollector {
                 .gauges("blockdb_warning", "1 for each warning in /health.", "name", warnings.active(stats), text -> 1);
     }
 
+    private void health(Families families, ClusterHealth health) {
+        families.gauge(
+                        "blockdb_cluster_problems",
+                        "How many problems /cluster/health lists.",
+                        health.problems().size())
+                .gauge(
+                        "blockdb_cluster_losses_survived",
+                        "How many more members may fail before a shard has no majority.",
+                        health.lossesSurvived());
+        Map<Integer, Map<String, String>> byShard = new TreeMap<>();
+        for (ClusterHealth.Problem problem : health.problems()) {
+            if (!problem.member().isEmpty()) {
+                byShard.computeIfAbsent(problem.shard(), shard -> new TreeMap<>())
+                        .put(problem.member(), problem.reason());
+            }
+        }
+        byShard.forEach((shard, members) -> {
+            Runnable add = () -> families.gauges(
+                    "blockdb_cluster_member_problem",
+                    "1 for each member that does not answer, does not serve or is behind.",
+                    "member",
+                    members,
+                    reason -> 1);
+            if (node.shards() == null) {
+                add.run();
+            } else {
+                families.ofShard(shard, add);
+            }
+        });
+    }
+
     private static void cluster(Families families, @Nullable ClusterRole role) {
         if (role != null) {
+            families.counter(
+                            "blockdb_cluster_watchdog_reconnects",
+                            "How often this member has opened new connections because it made no progress.",
+                            role.reconnects())
+                    .counter(
+                            "blockdb_cluster_watchdog_restarts",
+                            "How often it has restarted Raft because that did not help.",
+                            role.restarts());
             families.gauge("blockdb_cluster_leader", "1 if this member leads the cluster.", role.leads() ? 1 : 0)
                     .gauge("blockdb_cluster_has_leader", "1 if this member knows a leader.", role.hasLeader() ? 1 : 0)
                     .gauge(

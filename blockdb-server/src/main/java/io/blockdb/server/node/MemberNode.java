@@ -7,11 +7,14 @@ import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberRefusedException;
+import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.NotServedException;
 import io.blockdb.raft.RaftMember;
+import io.blockdb.raft.Replicas;
 import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.BindException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -142,6 +145,33 @@ public final class MemberNode extends ReplicaNode {
     public NodeStatus status() {
         NodeStatus status = super.status();
         return shards != null && status.healthy() ? new NodeStatus(status.state(), shards.problem()) : status;
+    }
+
+    @Override
+    public String unready() {
+        try {
+            RaftMember held = member();
+            return shards == null ? held.unready() : shards.all().replicas().unready();
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    @Override
+    public ClusterHealth clusterHealth(boolean fresh) {
+        RaftMember held = member;
+        Replicas replicas = shards == null ? null : shards.running();
+        if (held == null || stopped) {
+            return new ClusterHealth(List.of(new ClusterHealth.Problem(0, nodeId(), status().cause())), false, 0);
+        }
+        if (replicas != null) {
+            return HealthSurvey.of(
+                    fresh ? replicas.census() : replicas.lastCensus(),
+                    replicas.count(),
+                    config.cluster().replicationFactor());
+        }
+        List<MemberStatus> recent = held.recentMembers();
+        return HealthSurvey.of(fresh || recent.isEmpty() ? held.members() : recent);
     }
 
     @Override

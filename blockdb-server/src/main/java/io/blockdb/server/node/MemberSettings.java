@@ -46,7 +46,11 @@ final class MemberSettings {
                 host + ":" + server.port(),
                 peers.stream().map(peer -> peer.host() + ":" + peer.raftPort()).toList(),
                 join != null,
-                new MemberTimes(cluster.heartbeatInterval(), cluster.electionTimeout(), cluster.maxClockSkew()),
+                new MemberTimes(
+                        cluster.heartbeatInterval(),
+                        cluster.electionTimeout(),
+                        cluster.maxClockSkew(),
+                        cluster.watchdogTimeout()),
                 config.database().dataDir(),
                 options,
                 certificate == null

@@ -127,6 +127,23 @@ public interface Node extends AutoCloseable {
     /** Whether this node can serve, and if not, why. */
     NodeStatus status();
 
+    /**
+     * Why the next member of the cluster may not be stopped yet, although this node serves. Empty if it holds and follows
+     * everything that it should.
+     */
+    default String unready() {
+        return "";
+    }
+
+    /**
+     * What is wrong with the cluster.
+     *
+     * @param fresh whether to ask the members now, which takes up to a second; otherwise the answer is a few seconds old
+     */
+    default ClusterHealth clusterHealth(boolean fresh) {
+        return ClusterHealth.ALONE;
+    }
+
     /** The name of this node. */
     String nodeId();
 

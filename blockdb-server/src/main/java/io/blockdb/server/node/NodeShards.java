@@ -1,5 +1,6 @@
 package io.blockdb.server.node;
 
+import io.blockdb.db.Commit;
 import io.blockdb.raft.Census;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
@@ -11,6 +12,8 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -24,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class NodeShards {
-    /** How long a member that starts waits for all shards. Afterwards it serves those that work. */
+    /** How long a member that starts waits for all shards. Afterwards it serves those that work, and is not ready. */
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -56,7 +59,7 @@ public final class NodeShards {
         return first;
     }
 
-    /** Waits until all shards work and this member's replicas have caught up, so that the next member can be restarted. */
+    /** Waits until all shards work and this member's replicas have caught up. */
     void awaitAll(Consumer<String> waitingFor) {
         long begin = System.nanoTime();
         while (!member.isStopped() && System.nanoTime() - begin < START_NANOS) {
@@ -174,6 +177,18 @@ public final class NodeShards {
                 throw new UnavailableException("this member does not serve shard " + shard + " now");
             }
             return held;
+        }
+
+        /** A copy that waits for its deletion is in no group, and gets no erasure. */
+        @Override
+        public List<ErasedOn> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+            List<ErasedOn> all = new ArrayList<>(super.awaitErased(erasure, patience));
+            for (ReplicaStatus copy : created.join().replicas().lastCensus().of(shard)) {
+                if (all.stream().noneMatch(known -> known.id().equals(copy.nodeId()))) {
+                    all.add(new ErasedOn(copy.nodeId(), true, false, false));
+                }
+            }
+            return all;
         }
 
         @Override

@@ -47,7 +47,8 @@ abstract class ReplicaNode extends LocalNode {
     public @Nullable ClusterRole clusterRole() {
         try {
             RaftMember held = member();
-            return new ClusterRole(held.isLeader(), !held.leaderId().isEmpty(), held.lagMillis());
+            return new ClusterRole(
+                    held.isLeader(), !held.leaderId().isEmpty(), held.lagMillis(), held.reconnects(), held.restarts());
         } catch (UnavailableException e) {
             return null;
         }
@@ -67,7 +68,7 @@ abstract class ReplicaNode extends LocalNode {
 
     @Override
     public BlockDb database() throws UnavailableException {
-        return member().database();
+        return member().openDatabase();
     }
 
     @Override
@@ -110,7 +111,7 @@ abstract class ReplicaNode extends LocalNode {
         }
         Throwable failure = held.failure();
         if (failure == null) {
-            failure = held.database().engine().writeFailure();
+            failure = held.openDatabase().engine().writeFailure();
         }
         if (failure != null) {
             return new NodeStatus(
@@ -128,8 +129,11 @@ abstract class ReplicaNode extends LocalNode {
                     NodeStatus.State.READ_ONLY,
                     "the cluster has no leader now: a majority of its members must reach each other");
         }
-        NodeStatus status = writable(held.database());
-        return status.healthy() ? new NodeStatus(status.state(), held.clockWarning()) : status;
+        NodeStatus status = writable(held.openDatabase());
+        String lag = held.problem();
+        return status.healthy()
+                ? new NodeStatus(status.state(), lag.isEmpty() ? held.clockWarning() : "this member is behind: " + lag)
+                : status;
     }
 
     @Override

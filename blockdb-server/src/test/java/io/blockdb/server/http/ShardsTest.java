@@ -266,7 +266,10 @@ final class ShardsTest {
             port = Map.of("server.port", "" + first.member(0).port());
         }
         refuses("created with shards = 2", () -> new ShardedServers(other, 3, port));
-        refuses("belongs to a cluster with shards", () -> new RunningServer(other.resolve("node0")));
+        try (RunningServer withoutFlags = new RunningServer(other.resolve("node0"), port)) {
+            String status = withoutFlags.get("/cluster/status").body();
+            assertTrue(status.contains("\"shard\":1"), status);
+        }
         try (RunningServer single = new RunningServer(other.resolve("single/node0"))) {
             expect(201, single.post("/api/v1/put", "{\"key\":\"k\",\"value\":\"v\"}"));
         }

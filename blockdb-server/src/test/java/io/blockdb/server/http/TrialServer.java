@@ -31,8 +31,18 @@ import org.jspecify.annotations.Nullable;
 /** A server whose node can be made to fail in ways that cannot be provoked in a real database. */
 final class TrialServer implements AutoCloseable {
     /** Methods that concern the node itself, not its database. */
-    private static final Set<String> OF_ITSELF =
-            Set.of("shards", "status", "cluster", "close", "ledgerId", "openings", "nodeId", "leaderId", "answerWith");
+    private static final Set<String> OF_ITSELF = Set.of(
+            "shards",
+            "status",
+            "cluster",
+            "clusterHealth",
+            "unready",
+            "close",
+            "ledgerId",
+            "openings",
+            "nodeId",
+            "leaderId",
+            "answerWith");
 
     private static final Set<String> WRITES =
             Set.of("write", "commit", "createTable", "alterTable", "createIndex", "deleteIndex", "erase", "rotateKey");

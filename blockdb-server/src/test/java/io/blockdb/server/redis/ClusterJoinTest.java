@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -21,9 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code CLUSTERJOIN} on single servers, beside a cluster of two. */
 class ClusterJoinTest {
-    /** Below the ports that the system gives to clients. */
-    private static int nextPort = ThreadLocalRandom.current().nextInt(20_000, 28_000);
-
     private static RedisFixture first;
     private static RedisFixture second;
     private static String cluster;

@@ -39,6 +39,7 @@ import org.slf4j.LoggerFactory;
  *   index/       manifest and SSTables; derived from the ledger
  *   tree/        the ledger tree; derived from the ledger
  *   quarantine/  data that recovery cut off or a repair replaced
+ *   raft/PEER    marks the directory of a member of a cluster, to which only the cluster writes
  *   PROBE        written by a server to test whether the disk accepts writes again, and deleted at once
  * </pre>
  *
@@ -47,6 +48,7 @@ import org.slf4j.LoggerFactory;
 public final class DataDirectory implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final Pattern OWNER_TEXT = Pattern.compile("process (\\d{1,18}) on host (.*)");
+    private static final String MEMBER_MARK = "raft/PEER";
     private static final String LOCK = "LOCK";
     private static final String OWNER = "OWNER";
     private static final String LEDGER = "ledger";
@@ -315,7 +317,20 @@ public final class DataDirectory implements Closeable {
     }
 
     public Path keys() {
+        return keysIn(root);
+    }
+
+    public static Path keysIn(Path root) {
         return root.resolve(KEYS);
+    }
+
+    /** Whether a directory is the data directory of a member of a cluster, or a shard in one. */
+    public static boolean belongsToMember(FileSystem fileSystem, Path root) throws IOException {
+        Path parent = root.toAbsolutePath().normalize().getParent();
+        return (fileSystem.isDirectory(root) && fileSystem.exists(root.resolve(MEMBER_MARK)))
+                || (parent != null
+                        && parent.endsWith("shards")
+                        && fileSystem.exists(parent.resolveSibling(MEMBER_MARK)));
     }
 
     public Path tree() {

@@ -54,6 +54,28 @@ public final class KeyFiles {
         return new KeyFiles(options.environment().fileSystem(), directory.keys(), options.signingKey());
     }
 
+    /** The key files of the database in a directory. */
+    public static KeyFiles in(Path root, Options options) {
+        return new KeyFiles(options.environment().fileSystem(), DataDirectory.keysIn(root), options.signingKey());
+    }
+
+    /** Whether the data directory or the configured file has the private side of a key. */
+    public boolean holds(VerifierKey key) throws IOException {
+        SigningKey configured = readGiven();
+        return has(key.keyId())
+                || (configured != null && configured.verifierKey(key.origin()).equals(key));
+    }
+
+    /** Renames the file of a key, so that it is not used. Returns whether there was one. */
+    public boolean putAside(String keyId) throws IOException {
+        if (!has(keyId)) {
+            return false;
+        }
+        fileSystem.rename(path(keyId), directory.resolve(keyId + ENDING + ".unused"));
+        fileSystem.syncDirectory(directory);
+        return true;
+    }
+
     /** Generates a new key. */
     public static SigningKey draw(Environment.Randomness randomness) {
         byte[] seed = new byte[SigningKey.SEED_LENGTH];

@@ -1,6 +1,5 @@
-package io.blockdb.shards;
+package io.blockdb.raft;
 
-import io.blockdb.raft.NotServedException;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -10,10 +9,11 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** Converts between futures and calls that block. */
-final class Blocking {
+public final class Blocking {
     private Blocking() {}
 
-    static <R extends @Nullable Object> CompletableFuture<R> start(Executor executor, Callable<R> task) {
+    /** Runs a task. The future has its result or its failure. */
+    public static <R extends @Nullable Object> CompletableFuture<R> start(Executor executor, Callable<R> task) {
         CompletableFuture<R> result = new CompletableFuture<>();
         try {
             executor.execute(() -> {
@@ -30,7 +30,7 @@ final class Blocking {
     }
 
     /** Waits for a future, and throws its failure itself. */
-    static <R extends @Nullable Object> R await(CompletableFuture<R> future) throws IOException {
+    public static <R extends @Nullable Object> R await(CompletableFuture<R> future) throws IOException {
         try {
             return future.join();
         } catch (CompletionException e) {

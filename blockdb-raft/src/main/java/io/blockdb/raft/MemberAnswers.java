@@ -1,0 +1,160 @@
+package io.blockdb.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.db.Engine;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.raft.MemberService.BlockSink;
+import io.blockdb.raft.MemberService.Submitted;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+
+/**
+ * What a member answers to the others.
+ *
+ * <p>Threading: any thread.
+ */
+final class MemberAnswers implements MemberService.Handler {
+    private static final long COSIGN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long COSIGN_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    private final RaftMember member;
+    private final CommitPushRpc.Demand demand;
+    private final Membership membership;
+    private final Agreement agreement;
+    private final MemberKeys keys;
+    private final Erasures erasures;
+
+    private volatile Function<byte[], CompletableFuture<byte[]>> program =
+            question -> CompletableFuture.failedFuture(new IOException("this member answers no questions"));
+
+    MemberAnswers(
+            RaftMember member,
+            CommitPushRpc.Demand demand,
+            Membership membership,
+            Agreement agreement,
+            MemberKeys keys,
+            Erasures erasures) {
+        this.member = member;
+        this.demand = demand;
+        this.membership = membership;
+        this.agreement = agreement;
+        this.keys = keys;
+        this.erasures = erasures;
+    }
+
+    /** As {@link RaftMember#answerWith}. */
+    void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {
+        program = handler;
+    }
+
+    private Engine engine() {
+        return member.openDatabase().engine();
+    }
+
+    @Override
+    public MemberInfo info() {
+        return member.info();
+    }
+
+    @Override
+    public MemberInfo confirm() throws IOException {
+        return membership.confirm();
+    }
+
+    @Override
+    public List<String> keys() throws IOException {
+        return keys.held();
+    }
+
+    @Override
+    public Submitted propose(byte[] proposal) {
+        demand.note();
+        return member.submit(proposal);
+    }
+
+    @Override
+    public LogState logState(boolean forRead) {
+        if (forRead) {
+            demand.note();
+        }
+        return LogState.of(member.group().division());
+    }
+
+    @Override
+    public void change(MembershipChange change) throws IOException {
+        membership.change(change);
+    }
+
+    @Override
+    public void invite(String raftAddress) {
+        member.entrance().invite(raftAddress);
+    }
+
+    @Override
+    public void dismiss() throws IOException {
+        member.entrance().leave();
+    }
+
+    @Override
+    public Agreement.State state(long blocks) throws IOException {
+        return agreement.at(blocks);
+    }
+
+    @Override
+    public void compare() {
+        agreement.compare();
+    }
+
+    @Override
+    public byte[] checkpoint(long height) throws IOException {
+        awaitBlocks(height + 1);
+        Checkpoint signed = member.database().checkpoint();
+        if (signed.treeSize() <= height) {
+            throw new IOException("this member does not have block " + height + " yet");
+        }
+        return signed.note().getBytes(UTF_8);
+    }
+
+    @Override
+    public byte[] cosign(byte[] note) throws IOException {
+        Checkpoint signed;
+        try {
+            signed = Checkpoint.parse(note);
+        } catch (MalformedException e) {
+            throw new IOException("this is no checkpoint: " + e.getMessage(), e);
+        }
+        awaitBlocks(signed.treeSize());
+        return member.database().cosign(signed).note().getBytes(UTF_8);
+    }
+
+    /** The member that asks may be ahead. */
+    private void awaitBlocks(long blocks) {
+        long begin = System.nanoTime();
+        while (engine().publishedBlocks() < blocks && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
+            LockSupport.parkNanos(COSIGN_STEP_NANOS);
+        }
+    }
+
+    @Override
+    public byte[] erased(byte[] erasure) throws IOException {
+        return erasures.answer(erasure);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> question(byte[] question) {
+        return program.apply(question);
+    }
+
+    @Override
+    public void sendBlocks(long fromHeight, BlockSink sink) throws IOException {
+        AppliedPoint point = member.applied();
+        CatchUp.send(
+                engine(), fromHeight, point == null ? new AppliedPoint(0, -1, CatchUp.blocks(engine())) : point, sink);
+    }
+}

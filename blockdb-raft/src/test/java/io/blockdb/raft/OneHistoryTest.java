@@ -1,0 +1,131 @@
+package io.blockdb.raft;
+
+import static io.blockdb.raft.Members.bytes;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.testing.Directories;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A ledger never gets a second history, and a member that has one anyway does not serve it. */
+@Timeout(180)
+class OneHistoryTest {
+    private static final byte[] VALUE = bytes("v");
+
+    private Members members;
+
+    @BeforeEach
+    void form(@TempDir Path root) throws IOException {
+        members = Members.formed(root);
+        members.awaitSettled();
+        members.database("c").put(bytes("before"), VALUE);
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        members.close();
+    }
+
+    private BlockDb openOffline(String name) throws IOException {
+        return BlockDb.open(members.directory(name), Members.OPTIONS.withCheckpointAtClose(false));
+    }
+
+    /** Writes to the directory of a stopped member, as an older release would. */
+    private void fork(String name, int blocks) throws IOException {
+        Path mark = PeerFile.path(members.directory(name));
+        Path hidden = Files.move(mark, mark.resolveSibling("hidden"));
+        try (BlockDb alone = openOffline(name)) {
+            for (int i = 0; i < blocks; i++) {
+                alone.put(bytes("fork " + i + " of " + name), VALUE);
+            }
+        }
+        Files.move(hidden, mark);
+    }
+
+    private static void assertStopsBeforeItServes(RaftMember member) {
+        Members.await("it stops", () -> {
+            assertThrows(IllegalStateException.class, member::database);
+            return member.failure() instanceof DivergedHistoryException;
+        });
+        assertTrue(member.problem().contains("the ledgers of this cluster differ"), member.problem());
+    }
+
+    @Test
+    void theDirectoryOfAStoppedMemberIsReadAndNotWritten() throws IOException {
+        members.stop("c");
+
+        try (BlockDb offline = openOffline("c")) {
+            long blocks = CatchUp.blocks(offline.engine());
+            ReadOnlyException refused = assertThrows(ReadOnlyException.class, () -> offline.put(bytes("k"), VALUE));
+            assertTrue(refused.getMessage().contains("write with --url"), refused.getMessage());
+            assertArrayEquals(VALUE, offline.get(bytes("before")));
+            assertEquals(blocks, CatchUp.blocks(offline.engine()));
+        }
+
+        members.start(members.config("c", List.of(), false));
+        members.database("c").put(bytes("after"), VALUE);
+        members.assertIdentical();
+    }
+
+    @Test
+    void aMemberWithoutItsLogFormsNoClusterAlone() throws IOException {
+        members.stop("c");
+        Directories.delete(members.directory("c").resolve("raft/groups"));
+
+        RaftMember alone = members.start(members.config("c", List.of(), false));
+
+        Members.await("c waits", () -> alone.waitingFor().contains("start it with --peers or --join"));
+    }
+
+    /** The cluster writes three blocks meanwhile, or none. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 3})
+    void aMemberWithAForkStops(int written) throws IOException {
+        members.stop("c");
+        fork("c", 2);
+        for (int i = 0; i < written; i++) {
+            members.database("a").put(bytes("meanwhile " + i), VALUE);
+        }
+
+        assertStopsBeforeItServes(members.start("c"));
+
+        members.stop("c");
+        members.database("a").put(bytes("after"), VALUE);
+        assertNull(members.database("a").get(bytes("fork 0 of c")));
+        members.assertIdentical();
+    }
+
+    @Test
+    void noMemberServesIfNoLedgerHasAMajority() throws IOException {
+        members.member("a").awaitCurrent().join();
+        members.member("b").awaitCurrent().join();
+        members.close();
+        for (String name : members.ports.keySet()) {
+            fork(name, 1);
+        }
+        for (String name : members.ports.keySet()) {
+            members.start(name);
+        }
+
+        Members.await("one says why", () -> {
+            members.running.values().forEach(member -> assertThrows(IllegalStateException.class, member::database));
+            return members.running.values().stream()
+                    .anyMatch(member -> member.failure() instanceof DivergedHistoryException);
+        });
+    }
+}

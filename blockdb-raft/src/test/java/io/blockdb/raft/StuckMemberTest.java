@@ -1,0 +1,268 @@
+package io.blockdb.raft;
+
+import static io.blockdb.raft.Members.bytes;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.testing.Cable;
+import io.blockdb.testing.Ports;
+import io.blockdb.testing.Seed;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Faults after which member c answers and could stay behind for good. The watchdog is off unless a test turns it on. */
+@Timeout(180)
+class StuckMemberTest {
+    private static final TableName USERS = TableName.of("users");
+    private static final byte[] ADDRESS = bytes("{\"email\":\"ann@example.org\"}");
+
+    private final HookedDisk disk = new HookedDisk();
+    private final Random random = Seed.random();
+
+    private Members members;
+    private Cable cable;
+    private int listening;
+
+    @BeforeEach
+    void form(@TempDir Path root) throws IOException {
+        members = new Members(root, "a", "b", "c");
+        listening = Ports.reserve();
+        cable = new Cable(new InetSocketAddress(InetAddress.getLoopbackAddress(), members.ports.get("c")), listening);
+        members.start("a");
+        members.start("b");
+        startC(Duration.ZERO);
+        members.awaitSettled();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        disk.release();
+        cable.close();
+        members.close();
+    }
+
+    private RaftMember startC(Duration watchdog) throws IOException {
+        MemberTimes usual = MemberTimes.of(Duration.ofMillis(500));
+        return members.start(new MemberConfig(
+                "c",
+                "127.0.0.1",
+                listening,
+                members.address("c"),
+                "http-of-c",
+                members.peersOf("c"),
+                false,
+                new MemberTimes(usual.heartbeat(), usual.election(), usual.maxClockSkew(), watchdog),
+                members.directory("c"),
+                disk.options(),
+                null,
+                false));
+    }
+
+    private void fill(int megabytes) throws IOException {
+        byte[] value = new byte[1 << 20];
+        for (int i = 0; i < megabytes; i++) {
+            random.nextBytes(value);
+            members.database("a").put(bytes("filler " + random.nextLong()), value);
+        }
+    }
+
+    private void assertCatchesUp() throws IOException {
+        members.database("a").put(bytes("last"), bytes("v"));
+        Members.await("c has the last write", () -> members.database("c").get(bytes("last")) != null);
+        assertNull(members.member("c").failure());
+        members.assertIdentical();
+    }
+
+    /** The transfer leaves the value out. An entry after its end needs that value for the unique index. */
+    @Test
+    @Tag("full")
+    void aValueIsErasedWhileBlocksAreFetched() throws IOException {
+        BlockDb database = members.database("a");
+        database.createTable(USERS, TablePolicy.VERSIONED, true);
+        database.createUniqueIndex(USERS, "by_email", "email", "");
+        members.stop("c");
+        fill(32);
+        long ann = database.put(USERS, bytes("ann"), ADDRESS).sequence();
+        members.purgeLog("a");
+        members.purgeLog("b");
+
+        disk.hold();
+        startC(Duration.ZERO);
+        disk.awaitHeld();
+        assertThrows(RefusedException.class, () -> database.put(USERS, bytes("bob"), ADDRESS));
+        database.awaitErased(database.erase(USERS, bytes("ann"), ann, "request 17", ""));
+        disk.release();
+
+        assertCatchesUp();
+        assertNull(members.database("c").get(USERS, bytes("bob")));
+    }
+
+    /** The new leader's log reaches back far enough, so it never asks for a transfer. */
+    @Test
+    void theLeaderChangesWhileBlocksAreFetched() throws IOException {
+        members.stop("c");
+        members.makeLeader("b");
+        fill(6);
+        members.purgeLog("b");
+
+        disk.hold();
+        startC(Duration.ZERO);
+        disk.awaitHeld();
+        members.makeLeader("a");
+        disk.release();
+
+        assertCatchesUp();
+    }
+
+    @Test
+    void theLeadersLogBeginsJustAfterTheMembersEnds() throws IOException {
+        members.makeLeader("a");
+        members.database("c").put(bytes("before"), bytes("v"));
+        members.member("c").group().compactLog();
+        members.stop("c");
+        members.purgeLog("a");
+
+        startC(Duration.ZERO);
+
+        assertCatchesUp();
+    }
+
+    /** An erasure leaves an empty file of the log, which begins at an index that the others purge meanwhile. */
+    @Test
+    void anEmptyLogFileIsOlderThanTheFetchedBlocks() throws IOException {
+        members.makeLeader("a");
+        members.database("c").put(bytes("before"), bytes("v"));
+        RaftLog log = members.division("c").getRaftLog();
+        OpenLogFile.close(log, log.getLastCommittedIndex());
+        members.stop("c");
+        members.purgeLog("a");
+        members.purgeLog("a");
+        members.purgeLog("b");
+
+        startC(Duration.ZERO);
+
+        assertCatchesUp();
+    }
+
+    @Test
+    @Tag("full")
+    void connectionsDieWithoutAReset() throws IOException {
+        members.makeLeader("a");
+        members.database("c").put(bytes("before"), bytes("v"));
+
+        cable.strand();
+
+        assertCatchesUp();
+    }
+
+    @Test
+    void theWatchdogRestartsAMemberThatIsStuckForAnUnknownCause() throws IOException {
+        members.stop("c");
+        RaftMember stuck = startC(Duration.ofSeconds(1));
+        members.awaitSettled();
+        members.makeLeader("a");
+
+        stuck.group().suspend();
+
+        assertCatchesUp();
+        assertTrue(stuck.reconnects() > 0 && stuck.restarts() > 0);
+    }
+
+    @Test
+    @Tag("full")
+    void aMemberThatMakesNoProgressSaysSoToTheOthers() throws IOException {
+        members.makeLeader("a");
+        members.member("c").group().suspend();
+        members.database("a").put(bytes("missed"), bytes("v"));
+
+        Members.await(
+                "a knows it",
+                () -> members.member("a").members().stream()
+                        .anyMatch(member ->
+                                member.nodeId().equals("c") && member.problem().contains("no progress")));
+        assertTrue(members.member("c").unready().contains("no progress"));
+        assertEquals(0, members.member("c").restarts());
+    }
+
+    @Test
+    void aMajoritySignsWhileAMemberIsSilent() throws IOException {
+        members.makeLeader("a");
+        cable.cut();
+        members.database("a").put(bytes("k"), bytes("v"));
+
+        List<String> signatures = Members.signatures(members.member("a").cosignedCheckpoint());
+
+        assertEquals(2, signatures.size(), signatures::toString);
+    }
+
+    @Test
+    void aLeaderWithAFullDiskHandsOver() throws IOException {
+        members.makeLeader("c");
+
+        disk.free = 40 << 20;
+
+        Members.await("another member leads", () -> !members.leader().equals("c"));
+        members.database("b").put(bytes("k"), bytes("v"));
+        assertArrayEquals(bytes("v"), members.database("b").get(bytes("k")));
+    }
+
+    @Test
+    void aMemberStopsWhileItCannotApply() throws IOException {
+        RaftMember full = fillLedgerOfC();
+        Members.await("c has no room", () -> {
+            fill(1);
+            return full.delay() != null;
+        });
+
+        members.stop("c");
+        disk.free = HookedDisk.REAL;
+        startC(Duration.ZERO);
+
+        assertCatchesUp();
+    }
+
+    /** Leaves room for its Raft log. */
+    private RaftMember fillLedgerOfC() throws IOException {
+        members.stop("c");
+        disk.reserve = 64 << 20;
+        RaftMember full = startC(Duration.ZERO);
+        members.awaitSettled();
+        members.makeLeader("a");
+        disk.free = disk.reserve - 1;
+        return full;
+    }
+
+    /** The entries that wait may take an eighth of the heap, and each is there three times. */
+    @Test
+    @Tag("full")
+    void aMemberThatCannotApplyTakesNoMoreEntriesThanItsHeapHolds() throws IOException {
+        RaftMember full = fillLedgerOfC();
+
+        Members.await("c leaves its group", () -> {
+            fill(4);
+            return full.delay() != null && full.group().division() == null;
+        });
+        disk.free = HookedDisk.REAL;
+
+        assertCatchesUp();
+    }
+}

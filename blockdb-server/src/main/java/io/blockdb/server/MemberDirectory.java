@@ -1,0 +1,96 @@
+package io.blockdb.server;
+
+import io.blockdb.db.BlockDb;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.PeerFile;
+import io.blockdb.server.config.Peer;
+import io.blockdb.server.config.ServerConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes a member's data directory start as that member, also if the settings name no cluster. As a single server it would
+ * give the ledger a second history.
+ */
+final class MemberDirectory {
+    private MemberDirectory() {}
+
+    /**
+     * Adds the member's name, its address and the number of shards to settings that have neither peers nor a server to join.
+     *
+     * @throws IOException if the server would not listen where the other members look for it
+     */
+    static ServerConfig applyTo(ServerConfig config) throws IOException {
+        ServerConfig.Cluster cluster = config.cluster();
+        Path directory = config.database().dataDir();
+        // Without this look, a single server would load classes of Raft.
+        if (!cluster.peers().isEmpty() || cluster.join() != null || !Files.exists(directory.resolve("raft/PEER"))) {
+            return config;
+        }
+        boolean recovers =
+                Files.exists(directory.resolve("raft/RECOVER")) || Files.exists(directory.resolve("raft/RECOVERING"));
+        PeerFile member = read(directory, recovers);
+        boolean named =
+                !cluster.nodeId().equals(ServerConfig.defaults().cluster().nodeId());
+        String name = named || member == null ? cluster.nodeId() : member.nodeId();
+        Peer own = cluster.own();
+        if (own == null && member != null && !member.raftAddress().isEmpty() && !recovers) {
+            own = formerPlace(config, name, member.raftAddress());
+        }
+        ShardLayout layout = cluster.shards() == 1 ? layout(config) : null;
+        return config.asMember(
+                name,
+                own,
+                layout == null ? cluster.shards() : layout.count(),
+                layout == null ? cluster.replicationFactor() : layout.replicas());
+    }
+
+    /** A recovery replaces a damaged file. */
+    private static @Nullable PeerFile read(Path directory, boolean recovers) throws IOException {
+        try {
+            return PeerFile.read(directory);
+        } catch (IOException e) {
+            if (recovers) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    /** The host is not taken from the directory: a server must not open itself to the network without being told to. */
+    private static Peer formerPlace(ServerConfig config, String name, String raftAddress) throws IOException {
+        Peer known = Peer.at(raftAddress);
+        String listening = config.server().host();
+        if (!reaches(known.host(), listening)) {
+            throw new IOException(config.database().dataDir() + " belongs to member '" + name + "' of a cluster, which"
+                    + " looks for it at " + raftAddress + ", but this server would listen on " + listening
+                    + ". Start it with its former --host, or with --peers to move it");
+        }
+        return new Peer(name, known.host(), config.server().port(), known.port());
+    }
+
+    private static boolean reaches(String host, String listening) throws UnknownHostException {
+        InetAddress bound = InetAddress.getByName(listening);
+        try {
+            return bound.isAnyLocalAddress()
+                    || List.of(InetAddress.getAllByName(host)).contains(bound);
+        } catch (UnknownHostException notYet) {
+            return true; // A name may get its address later than this server starts.
+        }
+    }
+
+    private static @Nullable ShardLayout layout(ServerConfig config) throws IOException {
+        Path directory = config.database().dataDir();
+        if (!Files.exists(directory.resolve("shards"))) {
+            return null;
+        }
+        try (BlockDb first = BlockDb.open(directory, config.options().withReadOnly(true))) {
+            return first.shard().layout();
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package io.blockdb.server;
+
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.node.FaultyDisk;
+import io.blockdb.testing.Cable;
+import io.blockdb.testing.Ports;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** A member's server in this process, with its own disk. It may stand behind a {@link Cable}. */
+final class Machine implements AutoCloseable {
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    final String name;
+    final Path directory;
+    final int port;
+    final FaultyDisk disk = new FaultyDisk();
+
+    private final boolean wired;
+    private @Nullable Cable cable;
+    private @Nullable Server server;
+
+    /** An answer; its status is 0 if none came. */
+    record Answer(int status, String body) {
+        boolean succeeded() {
+            return status / 100 == 2;
+        }
+
+        /** The values of all fields with a name, at any depth, without quotes. */
+        List<String> fields(String field) {
+            return Pattern.compile("\"" + field + "\":(?:\"([^\"]*)\"|([^,}\\]]+))")
+                    .matcher(body)
+                    .results()
+                    .map(found -> found.group(found.group(1) == null ? 2 : 1))
+                    .toList();
+        }
+
+        String field(String field) {
+            return fields(field).stream().findFirst().orElse("");
+        }
+    }
+
+    /** @param port from {@link Ports#reserveForMember} */
+    Machine(String name, Path directory, int port, boolean wired) {
+        this.name = name;
+        this.directory = directory;
+        this.port = port;
+        this.wired = wired;
+    }
+
+    /** Its entry in a list of peers. */
+    String entry() {
+        return name + ":" + address();
+    }
+
+    String address() {
+        return (wired ? Cable.HOST : "127.0.0.1") + ":" + port;
+    }
+
+    /** Returns before the server serves. */
+    void start(Map<String, String> settings) throws IOException {
+        Map<String, String> all = new HashMap<>(settings);
+        all.put("database.data_dir", directory.toString());
+        all.put("server.port", Integer.toString(port));
+        server = Server.listen(ServerConfig.of(all), disk.environment());
+        cable = wired ? new Cable(port + Ports.MEMBER_DISTANCE) : null;
+    }
+
+    Cable cable() {
+        if (cable == null) {
+            throw new AssertionError(name + " has no cable");
+        }
+        return cable;
+    }
+
+    Answer get(String path) throws InterruptedException {
+        return send("GET", path, "");
+    }
+
+    /** @param body JSON with apostrophes for quotes */
+    Answer send(String method, String path, String body) throws InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+                .method(method, BodyPublishers.ofString(body.replace('\'', '"')))
+                .header("Content-Type", "application/json")
+                .timeout(Duration.ofSeconds(30))
+                .build();
+        try {
+            HttpResponse<String> answer = HTTP.send(request, BodyHandlers.ofString());
+            return new Answer(answer.statusCode(), answer.body());
+        } catch (IOException e) {
+            return new Answer(0, e.toString());
+        }
+    }
+
+    /** Stops the server. It can be started again. */
+    @Override
+    public void close() throws IOException {
+        Server running = server;
+        Cable plugged = cable;
+        server = null;
+        cable = null;
+        try (plugged) {
+            if (running != null) {
+                running.close();
+            }
+        }
+    }
+}

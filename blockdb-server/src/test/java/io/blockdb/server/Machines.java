@@ -1,0 +1,110 @@
+package io.blockdb.server;
+
+import io.blockdb.server.Machine.Answer;
+import io.blockdb.testing.Ports;
+import io.blockdb.testing.Together;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** The machines of one cluster, as a careful operator's script sees them: through HTTP. */
+final class Machines implements AutoCloseable {
+    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(3);
+
+    /** Small enough for many servers in one heap. */
+    static final Map<String, String> SMALL = Map.of(
+            "database.memtable_size_limit", "4MB",
+            "database.page_cache_size", "4MB",
+            "database.disk_reserve", "0",
+            "cluster.election_timeout", "1000");
+
+    final List<Machine> members = new CopyOnWriteArrayList<>();
+
+    private final Path root;
+    private final int shards;
+    private final boolean wired;
+    private int created;
+
+    Machines(Path root, int shards, boolean wired) {
+        this.root = root;
+        this.shards = shards;
+        this.wired = wired;
+    }
+
+    /** Starts three machines, and waits until they are a whole cluster. */
+    void form() throws Exception {
+        for (int i = 0; i < 3; i++) {
+            members.add(create(Ports.reserveForMember()));
+        }
+        for (Machine member : members) {
+            start(member);
+        }
+        awaitWhole();
+    }
+
+    /** A machine with a new name and no data. It is no member yet. */
+    Machine create(int port) {
+        String name = "node" + ++created;
+        return new Machine(name, root.resolve(name), port, wired);
+    }
+
+    /** The same member on another port. */
+    Machine moved(Machine member) throws IOException {
+        Machine moved = new Machine(member.name, member.directory, Ports.reserveForMember(), wired);
+        members.set(members.indexOf(member), moved);
+        return moved;
+    }
+
+    /** Starts a machine with the list of all members. */
+    void start(Machine machine) throws IOException {
+        Map<String, String> settings = new HashMap<>(SMALL);
+        settings.put("cluster.node_id", machine.name);
+        settings.put("cluster.peers", members.stream().map(Machine::entry).collect(Collectors.joining(",")));
+        settings.put("cluster.shards", Integer.toString(shards));
+        machine.start(settings);
+    }
+
+    Machine otherThan(Machine machine) {
+        return members.get(members.get(0).equals(machine) ? 1 : 0);
+    }
+
+    /** Waits until every member is ready, and says that the cluster is healthy and has exactly these members. */
+    void awaitWhole() throws Exception {
+        for (Machine member : members) {
+            await(() -> member.get("/health/ready"), Answer::succeeded);
+        }
+        for (Machine member : members) {
+            await(
+                    () -> member.get("/cluster/health"),
+                    health -> health.field("status").equals("healthy")
+                            && health.field("members").equals(Integer.toString(members.size())));
+        }
+    }
+
+    /** Repeats a request until its answer is the expected one. */
+    static Answer await(Callable<Answer> request, Predicate<Answer> expected) throws Exception {
+        long begin = System.nanoTime();
+        for (; ; ) {
+            Answer answer = request.call();
+            if (expected.test(answer)) {
+                return answer;
+            }
+            if (System.nanoTime() - begin > PATIENCE_NANOS) {
+                throw new AssertionError("the answer is still " + answer);
+            }
+            TimeUnit.MILLISECONDS.sleep(100);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        Together.close(members);
+    }
+}

@@ -13,9 +13,10 @@ import picocli.CommandLine.Command;
             ClusterAddCommand.class,
             ClusterRemoveCommand.class,
             ClusterBalanceCommand.class,
+            ClusterRecoverCommand.class,
             ClusterDemoCommand.class
         },
-        synopsisSubcommandLabel = "status|health|add|remove|balance|demo",
+        synopsisSubcommandLabel = "status|health|add|remove|balance|recover|demo",
         footer = {
             "",
             "Examples:",
@@ -26,6 +27,6 @@ final class ClusterCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         throw new UsageException(
-                "cluster needs one of status, health, add, remove, balance, demo; see 'blockdb-cli cluster --help'");
+                "cluster needs one of status, health, add, remove, balance, recover, demo; see 'blockdb-cli cluster --help'");
     }
 }

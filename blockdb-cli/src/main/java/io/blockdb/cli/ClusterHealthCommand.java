@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Text;
@@ -11,13 +12,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code cluster health}: whether the cluster takes reads and writes. */
+/** {@code cluster health}: whether every shard has a leader and every replica makes progress. */
 @Command(
         name = "health",
-        description = "Ask whether the cluster serves reads and writes.",
+        description = "Ask whether all members of the cluster are well.",
         footer = {
             "",
-            "Exit code 1: it does not.",
+            "Exit code 1: a member is not well (degraded), or a shard has no leader or the",
+            "member that was asked cannot write (unhealthy).",
             "",
             "Examples:",
             "  blockdb-cli --url http://127.0.0.1:8080 cluster health",
@@ -28,7 +30,8 @@ final class ClusterHealthCommand extends BaseCommand {
             Column.text("status", ""),
             Column.number("members", ""),
             Column.text("leader", ""),
-            Column.text("cause", ""));
+            Column.text("cause", ""),
+            Column.number("losses_survived", ""));
 
     @Override
     protected List<OutputFormat> formats() {
@@ -40,15 +43,27 @@ final class ClusterHealthCommand extends BaseCommand {
         OutputFormat format = format();
         RemoteDatabase server = RemoteSource.required(root(), "cluster health");
         Map<String, @Nullable Object> health = server.tell("/cluster/health");
-        boolean healthy = Boolean.TRUE.equals(health.get("success"));
+        boolean healthy = "healthy".equals(health.get("status"));
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
-                rows.add(health.get("status"), health.get("members"), health.get("leader"), health.get("cause"));
+                rows.add(
+                        health.get("status"),
+                        health.get("members"),
+                        health.get("leader"),
+                        health.get("cause"),
+                        health.get("losses_survived"));
             }
         } else {
             Object cause = health.get("cause");
             out().line("The cluster is " + Text.printable(String.valueOf(health.get("status")))
                     + (cause == null || cause.equals("") ? "" : ": " + Text.printable(cause.toString())));
+            if (health.get("losses_survived") instanceof Number losses && !healthy) {
+                out().line(
+                                losses.longValue() == 0
+                                        ? "It cannot survive the loss of another member"
+                                        : "It survives the loss of "
+                                                + Counts.format(losses.longValue(), "more member"));
+            }
         }
         return healthy ? ExitCode.DONE : ExitCode.NO;
     }

@@ -9,7 +9,6 @@ import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.output.Streams;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.session.Session;
 import io.blockdb.db.KeyRange;
@@ -18,13 +17,11 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -68,7 +65,9 @@ final class PrefixDeletion {
         String keys = Counts.format(plan.keys(), "key") + " of table '" + table + "'"
                 + (prefix.length == 0 ? "" : " with the prefix '" + Text.shown(prefix) + "'");
         if (plan.keys() > 0) {
-            if (!yes && !confirmed(keys)) {
+            if (!yes
+                    && !Confirmation.ask(
+                            session, "Delete " + Text.printable(keys) + "?", "this would delete " + keys)) {
                 session.messages().line("Nothing was deleted");
                 return ExitCode.NO;
             }
@@ -104,21 +103,6 @@ final class PrefixDeletion {
             UnknownTable.note(db, table, session.messages());
         }
         return new Plan(now.height(), now.cut(), keys);
-    }
-
-    private boolean confirmed(String keys) throws IOException {
-        Streams streams = session.streams();
-        if (!streams.inIsTerminal() || !streams.errIsTerminal() || session.shared() != null) {
-            throw new UsageException("this would delete " + keys + ": confirm it with --yes");
-        }
-        session.messages().stream().print("Delete " + Text.printable(keys) + "? [y/N] ");
-        session.messages().stream().flush();
-        StringBuilder answer = new StringBuilder();
-        InputStream in = streams.in();
-        for (int read = in.read(); read >= 0 && read != '\n'; read = in.read()) {
-            answer.append((char) read);
-        }
-        return List.of("y", "yes").contains(answer.toString().strip().toLowerCase(Locale.ROOT));
     }
 
     private void delete(DatabaseSource source, Plan plan) throws IOException {

@@ -19,11 +19,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The shards in the data directory of a member: shard 0 is the directory itself, and shard N is {@code shards/N}. */
-final class ShardDirectories {
+public final class ShardDirectories {
     private final Path root;
     private final Options options;
 
-    ShardDirectories(Path root, Options options) {
+    /** The shards in a directory. They are only ever opened for reading. */
+    public ShardDirectories(Path root, Options options) {
         this.root = root;
         this.options = options.withReadOnly(true).withCreateIfMissing(false);
     }
@@ -55,8 +56,13 @@ final class ShardDirectories {
                 .orElse(null);
     }
 
+    /** Opens a shard for reading. */
+    public BlockDb open(int shard) throws IOException {
+        return BlockDb.open(directory(shard), options(shard));
+    }
+
     private Optional<ShardLayout> layoutIn(int shard) {
-        try (BlockDb db = BlockDb.open(directory(shard), options(shard))) {
+        try (BlockDb db = open(shard)) {
             return Optional.ofNullable(db.shard().layout());
         } catch (IOException e) {
             return Optional.empty(); // Verifying the shard reports the cause.

@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the table of ARCHITECTURE.md: which package may import which, and the size and visibility of classes. */
@@ -209,6 +210,7 @@ class ArchitectureTest {
 
     /** A type that only one package uses must not be public. Tests count as users. */
     @Test
+    @Tag("full")
     void publicTypesInPartsOfTheDatabaseAreUsedFromElsewhere() {
         JavaClasses all = new ClassFileImporter().importPaths("target/classes", "target/test-classes");
         Set<String> unused = new TreeSet<>();

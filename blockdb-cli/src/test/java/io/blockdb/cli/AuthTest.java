@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -106,6 +107,7 @@ final class AuthTest {
     }
 
     @Test
+    @Tag("full")
     void passwordsComeFromStandardInputOrAFileAndNeverFromAnArgument() throws IOException {
         cli.run("auth", "add-principal", "root", "--role", "admin").done();
         assertEquals(

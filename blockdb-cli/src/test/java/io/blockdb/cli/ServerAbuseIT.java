@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * server stays healthy.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("full")
 final class ServerAbuseIT {
     private static final int MIB = 1 << 20;
 

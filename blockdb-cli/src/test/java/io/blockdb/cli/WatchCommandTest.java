@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -232,6 +233,7 @@ class WatchCommandTest {
     }
 
     @Test
+    @Tag("full")
     void endsWhenTheTokenIsRevoked() throws IOException {
         CliHarness owner = new CliHarness(temp.resolve("served"));
         owner.run("auth", "add-principal", "root", "--role", "admin").done();

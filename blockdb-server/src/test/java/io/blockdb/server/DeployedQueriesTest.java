@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,6 +49,7 @@ class DeployedQueriesTest {
     }
 
     @Test
+    @Tag("full")
     void alertsFireWhenTheyShould() throws Exception {
         Process promtool = new ProcessBuilder(
                         Program.PROMTOOL.require(), "test", "rules", "src/test/prometheus/blockdb-alerts-test.yml")

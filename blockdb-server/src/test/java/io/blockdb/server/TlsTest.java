@@ -24,6 +24,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ class TlsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"RSA", "RSASSA-PSS", "EC", "Ed25519", "Ed448"})
+    @Tag("full")
     void speaksTlsWithEveryKindOfKey(String algorithm) throws Exception {
         Identity identity = Identity.make(temp, algorithm, "server");
         try (Server server = Server.start(settings(identity, Map.of()))) {

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What is stored of passwords and tokens, and what is not. */
@@ -39,6 +40,7 @@ class SecretsTest {
     }
 
     @Test
+    @Tag("full")
     void theSameLettersAreTheSamePassword() {
         PasswordHash composed = PasswordHash.of("gr\u00fc\u00dfe an alle".toCharArray(), salt(), PasswordHash.ROUNDS);
         assertTrue(composed.matches("gru\u0308\u00dfe an alle".toCharArray()));

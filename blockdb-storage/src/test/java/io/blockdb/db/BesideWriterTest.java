@@ -21,6 +21,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,6 +106,7 @@ class BesideWriterTest {
     }
 
     @Test
+    @Tag("full")
     void verifyFindsNoDamageWhereThereIsNone() throws Exception {
         try (BusyWriter writer = BusyWriter.start(directory, BusyWriter.options());
                 BlockDb reader = BlockDb.open(directory, BusyWriter.options().withReadOnly(true))) {

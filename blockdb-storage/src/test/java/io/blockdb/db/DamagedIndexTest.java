@@ -11,6 +11,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.testing.Sample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -87,7 +88,7 @@ class DamagedIndexTest {
         for (String name : sstables) {
             Path file = INDEX.resolve(name);
             int length = fileSystem.content(file).length;
-            for (int i = 0; i < 12; i++) {
+            for (int i = 0; i < Sample.size(6, 12); i++) {
                 // Header, footer, and anywhere.
                 int offset = i < 2 ? i * 9 : i < 4 ? length - 1 - i * 8 : random.nextInt(length);
                 MemoryFileSystem copy = fileSystem.processCrashClone();
@@ -100,7 +101,7 @@ class DamagedIndexTest {
                 places.add(name + "@" + offset);
             }
         }
-        assertTrue(places.size() >= 24);
+        assertTrue(places.size() >= Sample.size(12, 24));
     }
 
     private void checkHeals(MemoryFileSystem files) throws IOException {

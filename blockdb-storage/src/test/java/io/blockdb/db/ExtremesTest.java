@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The smallest and the largest keys, values and numbers. */
@@ -181,6 +182,7 @@ class ExtremesTest {
     }
 
     @Test
+    @Tag("full")
     void aKeyWithManyRevisions() throws IOException {
         int revisions = 100_000;
         Options small = options.withMemtableSizeLimit(256 << 10).withSegmentSize(1 << 20);

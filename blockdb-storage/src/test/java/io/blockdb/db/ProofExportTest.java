@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A ledger in one file: what it proves, and that every change of it is detected. */
@@ -72,6 +73,7 @@ class ProofExportTest {
     }
 
     @Test
+    @Tag("full")
     void anyChangedCharacterIsRefused() {
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ final class DiskLockTest {
     }
 
     @Test
+    @Tag("full")
     void sharedLocksLetReadersIn() throws Exception {
         Path file = Files.createFile(directory.resolve("LOCK"));
         try (FileSystem.Lock one = files.lock(file, true)) {

@@ -13,6 +13,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.InclusionProof;
 import io.blockdb.proof.MerkleTree;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -162,7 +163,7 @@ class LedgerTreeTest {
                 treeFiles(whole).stream().map(p -> p.getFileName().toString()).toList());
         for (Path path : treeFiles(whole)) {
             int length = (int) whole.size(path);
-            for (int round = 0; round < 25; round++) {
+            for (int round = 0; round < Sample.size(6, 25); round++) {
                 MemoryFileSystem files = whole.processCrashClone();
                 int offset = random.nextInt(length);
                 files.corrupt(path, offset, 1 << random.nextInt(8));

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class EntryLeafTest {
@@ -197,6 +198,7 @@ class EntryLeafTest {
     }
 
     @Test
+    @Tag("full")
     void textFollowsUnicode() {
         for (int first = 0; first < 256; first++) {
             checkText((byte) first);

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ final class SlowWatcherTest {
     }
 
     @Test
+    @Tag("full")
     void disconnectedSlowWatcherResumes() throws Exception {
         // Long enough that the fast watcher does not count as stuck on a busy machine.
         try (FeedFixture db = FeedFixture.in(directory, limits(Duration.ofSeconds(5)))) {

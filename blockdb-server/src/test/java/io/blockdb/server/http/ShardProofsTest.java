@@ -120,6 +120,7 @@ class ShardProofsTest {
     }
 
     @Test
+    @Tag("full")
     void theLargestBatchIsProvedToThoseWhoMaySeeItAlsoAfterAnErasure() throws Exception {
         Map<String, String> as;
         try (BlockDb db = BlockDb.open(temp.resolve("node0"), Options.defaults())) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *       with the next entry or heartbeat, and a client of a follower would wait for that.
  *   <li>The thread that sends to a follower misses no new entry. In Ratis it misses one that comes just before it sleeps.
  *   <li>A follower that fetches blocks is asked now and then whether it is done. Ratis itself asks without a pause.
- *   <li>A follower whose log ends just before the leader's begins is told to fetch blocks. Ratis itself cannot send it the first
+ *   <li>A follower whose log ends just before the leader's begins fetches blocks. Ratis itself cannot send it the first
  *       entry, because it has forgotten the term of the one before, and the follower answers for ever that it lacks nothing.
  *   <li>The time between heartbeats can be set.
  *   <li>The leader checks with each message whether a new member has caught up. If that member lacks no entry, Ratis itself

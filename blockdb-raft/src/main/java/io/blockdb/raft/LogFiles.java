@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServerConfigKeys;
@@ -24,6 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LogFiles {
     private static final Logger LOG = LoggerFactory.getLogger(LogFiles.class);
+    private static final Pattern FILE_NAME = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
     private static final SizeInBytes ENTRY_MAX = SizeInBytes.valueOf(RaftSettings.ENTRY_MAX);
 
     private LogFiles() {}
@@ -112,10 +114,14 @@ final class LogFiles {
         LOG.info("the ledger is ahead of the Raft log, which begins again after entry {}", point.index());
     }
 
-    /** Whether a file of the log may have an entry at or before an index. */
-    static boolean haveEntryUpTo(RaftStorage storage, long index) throws IOException {
-        List<LogSegmentPath> files = LogSegmentPath.getLogSegmentPaths(storage);
-        return !files.isEmpty() && firstIndex(files.get(0)) <= index;
+    /**
+     * Whether a file of a running log may have an entry at or before an index. It reads the names itself, because the
+     * listing of Ratis deletes an open file that is still empty.
+     */
+    static boolean haveEntryUpTo(Path current, long index) throws IOException {
+        return LogCopies.list(current, "log_*").stream()
+                .map(file -> FILE_NAME.matcher(file.getFileName().toString()))
+                .anyMatch(name -> name.matches() && Long.parseLong(name.group(1)) <= index);
     }
 
     private static long firstIndex(LogSegmentPath file) {

@@ -88,7 +88,12 @@ final class LogPurge {
         long start = division.getRaftLog().getStartIndex();
         try {
             return (start >= 0 && start <= index)
-                    || LogFiles.haveEntryUpTo(division.getRaftStorage(), index)
+                    || LogFiles.haveEntryUpTo(
+                            division.getRaftStorage()
+                                    .getStorageDir()
+                                    .getCurrentDir()
+                                    .toPath(),
+                            index)
                     || copies.exist();
         } catch (IOException e) {
             LOG.warn("the files of the Raft log cannot be listed: {}", e.toString());

@@ -81,27 +81,17 @@ class OperatorsTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void someActions(int shards) throws Exception {
-        String named = System.getProperty("blockdb.operators.actions");
-        run(
-                shards,
-                named == null
-                        ? shuffled().subList(0, 2)
-                        : Arrays.stream(named.split(",", -1))
-                                .map(Action::valueOf)
-                                .toList());
+        String named = System.getProperty("blockdb.operators.actions", "WIPE,NEW_ADDRESS");
+        run(shards, Arrays.stream(named.split(",", -1)).map(Action::valueOf).toList());
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     @Tag("soak")
     void everyAction(int shards) throws Exception {
-        run(shards, shuffled());
-    }
-
-    private List<Action> shuffled() {
         List<Action> plan = new ArrayList<>(List.of(Action.values()));
         Collections.shuffle(plan, random);
-        return plan;
+        run(shards, plan);
     }
 
     private void run(int count, List<Action> plan) throws Exception {

@@ -43,7 +43,8 @@ final class LocksConcurrencyTest {
             for (int i = 0; i < THREADS; i++) {
                 Random own = new Random(random.nextLong());
                 threads.add(executor.submit(() -> {
-                    for (int n = 0; n < TRANSFERS; n++) {
+                    // One thread may be done before the next has begun.
+                    for (int n = 0; n < TRANSFERS || (locks.deadlocks() == 0 && !executor.isShutdown()); n++) {
                         run(own, ages.incrementAndGet());
                     }
                 }));

@@ -364,6 +364,7 @@ class OpenApiAnswersTest {
         ask("clusterAdd").expect(200);
         ask("clusterRemove").expect(200);
         ask("erase").expect(200);
+        ask("clusterHealth").expect(200);
         server.changeMembers(false);
     }
 

@@ -9,6 +9,7 @@ import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.ErasedOn;
 import io.blockdb.server.node.Node;
@@ -97,6 +98,9 @@ final class TrialServer implements AutoCloseable {
                     if (changesMembers && MEMBERSHIP.contains(method.getName())) {
                         return null;
                     }
+                    if (changesMembers && method.getName().equals("clusterHealth")) {
+                        return new ClusterHealth(List.of(new ClusterHealth.Problem(0, "node2", "it is away")), true, 0);
+                    }
                     if (changesMembers && method.getName().equals("awaitErased")) {
                         return List.of(new ErasedOn("node2", true, true, true));
                     }
@@ -152,7 +156,7 @@ final class TrialServer implements AutoCloseable {
         failure = thrown;
     }
 
-    /** Has the node take changes of its cluster's members from now on, and report on erasures, as a member does. */
+    /** Has the node take changes of its cluster's members from now on, and report on them, as a member does. */
     void changeMembers(boolean changes) {
         changesMembers = changes;
     }

@@ -98,7 +98,8 @@ final class SlowWatcherTest {
             db.watch(all(db), slow);
             write(db, 0, 100);
             marker.awaitEvents(100);
-            assertTrue(db.feed.counts().queuedBytes() <= BYTES_EACH);
+            // The marker's last events count until the feed has heard that they were sent.
+            slow.await(() -> db.feed.counts().queuedBytes() <= BYTES_EACH);
             slow.unstick();
             assertEquals(sequencesFrom(first, 100), slow.awaitEvents(100).sequences());
             write(db, 100, 10);

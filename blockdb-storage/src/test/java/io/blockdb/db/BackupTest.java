@@ -55,6 +55,14 @@ class BackupTest {
         return Workload.options(disk, seed).withReadOnly(true).withCreateIfMissing(false);
     }
 
+    /** The sizes of the writes are random, so a number of them may fit into the first segment. */
+    private void writeBeyondASegment(int atLeast) throws IOException {
+        workload.write(atLeast);
+        while (workload.db().stats().ledgerSegments() < 2) {
+            workload.write(1);
+        }
+    }
+
     private Map<String, String> backupFiles() {
         return new TreeMap<>(files.snapshot().tailMap(BACKUP + "/").headMap(BACKUP + "0"));
     }
@@ -122,7 +130,7 @@ class BackupTest {
     void theNextRunAddsWhatIsNew() throws IOException {
         workload.open();
         workload.createTables();
-        workload.write(12);
+        writeBeyondASegment(12);
         BackupReport first = backup();
         Map<String, String> before = backupFiles();
         BackupReport again = backup();

@@ -6,9 +6,9 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Random numbers for repeatable tests. The seed is new in every run unless {@code -Dblockdb.seed} sets it, and a
- * failing test prints the command that repeats it. JUnit finds this class through META-INF/services, so a test only has
- * to call {@link #random}.
+ * Random numbers for repeatable tests. The seed is new in every run unless {@code -Dblockdb.seed} or the variable
+ * {@code TEST_SEED} sets it. A failing test prints the command that repeats it. JUnit finds this class through
+ * META-INF/services, so a test only has to call {@link #random}.
  *
  * <p>Threading: call it on the test's own thread.
  */
@@ -25,7 +25,8 @@ public final class Seed implements AfterEachCallback {
     public static long value() {
         Long seed = DRAWN.get();
         if (seed == null) {
-            seed = Long.getLong(PROPERTY, new Random().nextLong());
+            String ofRun = System.getenv().getOrDefault("TEST_SEED", "");
+            seed = Long.getLong(PROPERTY, ofRun.isEmpty() ? new Random().nextLong() : Long.parseLong(ofRun));
             DRAWN.set(seed);
         }
         return seed;

@@ -28,6 +28,9 @@ final class ShellExamplesIT {
     /** A line after the prompt, with its here-document. */
     private static final Pattern COMMAND = Pattern.compile("(?m)^\\$ (.*<< 'END'\n(?s:.*?)^END\n|.*\n)");
 
+    /** What a terminal no longer shows: the progress bar of a command that was slow. */
+    private static final Pattern ERASED = Pattern.compile("[^\n]*\r\\e\\[K");
+
     /** A server runs in the background until the page ends. Redis clients find its port, and HTTP errors count. */
     private static final String PRELUDE = """
             set -eEo pipefail
@@ -67,7 +70,7 @@ final class ShellExamplesIT {
 
         Launched.Outcome outcome = run(script.toString().replaceAll("\\b6379\\b", Integer.toString(Ports.reserve())));
 
-        String[] printed = outcome.out().split(NEXT, -1);
+        String[] printed = ERASED.matcher(outcome.out()).replaceAll("").split(NEXT, -1);
         assertEquals(
                 0, outcome.exit(), examples.get(Math.max(0, printed.length - 2)).place() + "\n" + outcome.out());
         for (int i = 0; i < examples.size(); i++) {
@@ -84,6 +87,9 @@ final class ShellExamplesIT {
         }
         if (text.contains("redis-cli ")) {
             Program.REDIS_SERVER.require(); // its package brings the clients
+        }
+        if (text.contains("python3 ")) {
+            Program.PYTHON.require();
         }
         if (text.contains("sqlite3 ")) {
             Program.SQLITE3.require();

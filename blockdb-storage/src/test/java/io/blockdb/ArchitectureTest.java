@@ -40,6 +40,7 @@ class ArchitectureTest {
             Map.entry("ledger", List.of("base", "io", "proof")),
             Map.entry("manifest", List.of("base", "io")),
             Map.entry("compaction", List.of("base", "io", "sstable", "manifest")),
+            Map.entry("service", List.of("base", "proof", "access", "locks", "ledger", "db")),
             Map.entry(
                     "db",
                     List.of(
@@ -203,6 +204,8 @@ class ArchitectureTest {
                 .doNotHaveFullyQualifiedName("io.blockdb.db.index.Chore")
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.Timings")
+                .and()
+                .doNotHaveFullyQualifiedName("io.blockdb.service.Deadline")
                 .should()
                 .callMethod(System.class, "nanoTime")
                 .check(CLASSES);

@@ -1,5 +1,6 @@
 package io.blockdb.shards;
 
+import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.LockedException;
@@ -10,6 +11,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.Blocking;
@@ -71,9 +73,9 @@ final class Coordinator {
     }
 
     /** Writes a batch. Each attempt is a transaction of its own, and keeps the age of the first. */
-    Written write(Split batch) throws IOException {
+    Committed write(Split batch) throws IOException {
         if (batch.parts().isEmpty()) {
-            return new Written(batch.home(), router.write(batch.home(), batch.share(batch.home())), null);
+            return new Committed(batch.home(), router.write(batch.home(), batch.share(batch.home())), null);
         }
         long age = now();
         long begin = System.nanoTime();
@@ -100,7 +102,7 @@ final class Coordinator {
      * @throws OutcomeUnknownException if the home does not say what it has decided. After any other failure the transaction
      *     will never be committed
      */
-    Written commit(String id, long age, Split split) throws IOException {
+    Committed commit(String id, long age, Split split) throws IOException {
         split.checkLimits();
         int home = split.home();
         Operation.Decide decide = new Operation.Decide(
@@ -118,7 +120,7 @@ final class Coordinator {
             commit = ending.batch(false);
         }
         endLater(new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), split.parts());
-        return new Written(home, commit, id);
+        return new Committed(home, commit, id);
     }
 
     /** Opens all parts, or none. Nothing was sent to the home yet, so a failure needs no entry there. */
@@ -156,8 +158,10 @@ final class Coordinator {
             throw split.refusal(refusals);
         }
         Map.Entry<Integer, Exception> first = failures.entrySet().iterator().next();
-        return new ReadOnlyException(
-                "nothing was written, because shard " + first.getKey() + " has failed: "
+        if (first.getValue() instanceof DiskFullException || first.getValue() instanceof CorruptionException) {
+            return (IOException) first.getValue();
+        }
+        return new ReadOnlyException( "nothing was written, because shard " + first.getKey() + " has failed: "
                         + first.getValue().getMessage(),
                 first.getValue());
     }
@@ -217,7 +221,7 @@ final class Coordinator {
     }
 
     /** The answer to a refused batch: that of an earlier transaction if the batch repeats it, and otherwise the refusal. */
-    private Written repeated(Split batch, RefusedException refusal) throws IOException {
+    private Committed repeated(Split batch, RefusedException refusal) throws IOException {
         int home = batch.home();
         Share share = batch.share(home);
         byte[] requestId = share.requestId();
@@ -236,7 +240,7 @@ final class Coordinator {
                                     shard,
                                     each -> each.wrote(id, batch.share(shard).operations())))
                     .contains(false)) {
-                return new Written(home, ending.batch(true), id);
+                return new Committed(home, ending.batch(true), id);
             }
         }
         throw used

@@ -44,7 +44,7 @@ record Definitions(Router router, Coordinator coordinator, Reads reads) {
     private Commit inAllShards(Operation operation, String author) throws IOException {
         Split split = new Split(router.layout(), author, null);
         router.all().forEach(shard -> split.write(shard, operation));
-        Written written;
+        Committed written;
         try {
             written = coordinator.write(split);
         } catch (RefusedException e) {

@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
 import io.blockdb.db.Footprint;
+import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.OpenPart;
@@ -12,6 +13,9 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Deadline;
+import io.blockdb.service.LocalStore;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -177,11 +181,39 @@ record LocalSource(LocalParticipant replica) implements Source {
 
     @Override
     public Row fetch(TableName table, byte[] key, long sequence) throws IOException {
+        awaitEntry(sequence);
+        return Row.of(Objects.requireNonNull(
+                database().snapshotAtSequence(sequence + 1).withExpired().find(table, key)));
+    }
+
+    private void awaitEntry(long sequence) throws IOException {
         if (database().snapshot().sequence() <= sequence) {
             replica.awaitCurrent();
         }
-        return Row.of(Objects.requireNonNull(
-                database().snapshotAtSequence(sequence + 1).withExpired().find(table, key)));
+    }
+
+    @Override
+    public Origin origin(long sequence) throws IOException {
+        awaitEntry(sequence);
+        return new Origin(database().blockOf(sequence), database().authorOf(sequence));
+    }
+
+    @Override
+    public Optional<byte[]> keyAt(TableName table, long sequence) throws IOException {
+        awaitEntry(sequence);
+        return Optional.ofNullable(new LocalStore(this::database).keyAt(table, 0, sequence));
+    }
+
+    @Override
+    public History history(Span span, Cut cut) throws IOException {
+        HistoryPage page = moment(span.table(), new Footprint().addRead(span.table(), span.key()), cut)
+                .of(span.key())
+                .history(span.table(), span.key(), span.from(), span.countMax(), span.bytesMax());
+        List<Past> revisions = new ArrayList<>();
+        for (Revision revision : page.revisions()) {
+            revisions.add(new Past(Row.of(revision), origin(revision.sequence())));
+        }
+        return new History(revisions, page.next());
     }
 
     @Override
@@ -215,13 +247,17 @@ record LocalSource(LocalParticipant replica) implements Source {
 
     @Override
     public Searches.Result search(Question question, byte @Nullable [] after, Cut cut) throws IOException {
+        return search(question, after, cut, new Deadline(Shards.READ_PATIENCE));
+    }
+
+    Searches.Result search(Question question, byte @Nullable [] after, Cut cut, Runnable goingOn) throws IOException {
         Query query = question.query();
         Moment moment = moment(query.table(), new Footprint().addRead(query.table(), KeyRange.all()), cut);
         boolean ordered = !query.order().isBlank();
         byte[] start = after == null || ordered
                 ? after
                 : after[0] == AMONG_LATE ? null : Arrays.copyOfRange(after, 1, after.length);
-        Hits hits = moment.base.search(query.after(start));
+        Hits hits = moment.base.search(query.after(start), goingOn);
         // The index knows late keys as they were before. So they are left out of its answer, and compared one by one.
         NavigableMap<byte[], byte[]> keys = new TreeMap<>(Arrays::compareUnsigned);
         byte[] reached = null;

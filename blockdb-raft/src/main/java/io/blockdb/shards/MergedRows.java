@@ -2,6 +2,7 @@ package io.blockdb.shards;
 
 import io.blockdb.db.Condition;
 import io.blockdb.db.KeyRange;
+import io.blockdb.service.Cut;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -15,6 +15,7 @@ import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.service.Cut;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -134,7 +135,7 @@ public final class Reads {
         return cut;
     }
 
-    /** Reads until two rounds in a row find the same entries. Null if they never do. */
+    /** Reads until two rounds in a row find the same entries; one shard needs one round. Null if they never do. */
     private @Nullable Cut readTwice(TableName table, Map<Integer, List<byte[]>> keys) throws IOException {
         List<Integer> shards = List.copyOf(keys.keySet());
         List<Source.Stamp> before = null;
@@ -142,6 +143,7 @@ public final class Reads {
             List<Source.Stamp> now = router.each(
                     shards,
                     shard -> router.read(shard, source -> source.stamp(table, keys.getOrDefault(shard, List.of()))));
+            before = shards.size() == 1 ? now : before;
             if (before != null && areSame(before, now)) {
                 List<Long> heights =
                         new ArrayList<>(Collections.nCopies(router.layout().count(), 0L));
@@ -212,14 +214,43 @@ public final class Reads {
                 : router.read(
                         router.layout().shardOf(table, row.key()),
                         source -> source.fetch(table, row.key(), row.sequence()));
-        return new Revision(
-                table,
-                whole.key(),
-                whole.sequence(),
-                whole.erasure() < 0 ? Revision.State.PRESENT : Revision.State.ERASED,
-                whole.value(),
-                whole.expiresAt(),
-                whole.erasure());
+        return whole.revision(table);
+    }
+
+    /** The id of the ledger of a key, in hex. */
+    String ledgerOf(TableName table, byte[] key) throws IOException {
+        ShardLayout layout = router.layout();
+        return layout.ledger(layout.shardOf(table, key)).toString();
+    }
+
+    Source.Origin origin(TableName table, byte[] key, long sequence) throws IOException {
+        return router.read(router.layout().shardOf(table, key), source -> source.origin(sequence));
+    }
+
+    Source.History history(Source.Span span, Cut cut) throws IOException {
+        return router.read(router.layout().shardOf(span.table(), span.key()), source -> source.history(span, cut));
+    }
+
+    byte @Nullable [] keyAt(TableName table, int shard, long sequence) throws IOException {
+        return router.read(shard, source -> source.keyAt(table, sequence)).orElse(null);
+    }
+
+    /**
+     * As {@link #find} at a cut, but hides only what had expired at a time in the past.
+     *
+     * @param micros in microseconds since the Unix epoch
+     */
+    @Nullable
+    Found findAsOf(TableName table, byte[] key, Cut cut, long micros) throws IOException {
+        Found present = find(table, key, cut);
+        if (present != null) {
+            return present;
+        }
+        Listing one = new Listing(table, KeyRange.between(key, Arrays.copyOf(key, key.length + 1)), false, false, true);
+        List<Row> rows = router.read(router.layout().shardOf(table, key), source -> source.list(one, 1, cut)).rows();
+        return rows.isEmpty() || revision(table, rows.get(0)).expiresAt() <= micros
+                ? null
+                : new Found(rows.get(0), origin(table, key, rows.get(0).sequence()).block());
     }
 
     /**
@@ -238,9 +269,9 @@ public final class Reads {
                 .sum();
     }
 
-    /** As {@link Snapshot#search(Query)}. The limit of entries to read holds for each shard. */
-    public Searches.Result search(Query query, Cut cut) throws IOException {
-        return Searches.run(router, query, cut);
+    /** As {@link Snapshot#search(Query, Runnable)}. The limit of entries to read holds for each shard. */
+    public Searches.Result search(Query query, Cut cut, Runnable goingOn) throws IOException {
+        return Searches.run(router, query, cut, goingOn);
     }
 
     /**

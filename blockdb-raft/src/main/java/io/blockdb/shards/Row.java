@@ -1,5 +1,6 @@
 package io.blockdb.shards;
 
+import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,13 @@ public record Row(byte[] key, long sequence, byte @Nullable [] value, int leftOu
                 0,
                 revision.expiresAt(),
                 revision.erasureSequence());
+    }
+
+    /** The entry of a row that has its value, if it has any. */
+    Revision revision(TableName table) {
+        Revision.State state =
+                erasure >= 0 ? Revision.State.ERASED : value == null ? Revision.State.DELETED : Revision.State.PRESENT;
+        return new Revision(table, key, sequence, state, value, expiresAt, erasure);
     }
 
     int size() {

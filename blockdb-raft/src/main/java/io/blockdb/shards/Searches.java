@@ -1,6 +1,7 @@
 package io.blockdb.shards;
 
 import io.blockdb.db.Query;
+import io.blockdb.service.Cut;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -40,7 +41,8 @@ public final class Searches {
 
     private Searches() {}
 
-    static Result run(Router router, Query query, Cut cut) throws IOException {
+    /** @param goingOn cannot reach the search of another member */
+    static Result run(Router router, Query query, Cut cut, Runnable goingOn) throws IOException {
         byte[] after = query.after();
         boolean ordered = !query.order().isBlank();
         int first = after == null || ordered ? 0 : after.length < 2 ? -1 : after[0];
@@ -54,7 +56,7 @@ public final class Searches {
                     byte[] start = ordered || after == null
                             ? after
                             : shard == first ? Arrays.copyOfRange(after, 1, after.length) : null;
-                    Result result = router.read(shard, source -> source.search(question, start, cut));
+                    Result result = router.read(shard, source -> source instanceof LocalSource here ? here.search(question, start, cut, goingOn) : source.search(question, start, cut));
                     return ordered ? result : inShard(shard, result);
                 });
         return merge(results, query.limit());

@@ -15,6 +15,8 @@ import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.Transaction;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -44,6 +46,8 @@ public final class ShardTransaction {
     private final Function<TableName, TablePolicy> policies;
     private final String id;
     private final String author;
+    
+    /** When it began. One that only reads hides what had expired then. */
     private final long age;
 
     /** Null unless it only reads. */
@@ -56,6 +60,10 @@ public final class ShardTransaction {
     private final NavigableMap<byte[], Revision> written = new TreeMap<>(Arrays::compareUnsigned);
 
     private final List<Scan> scans = new ArrayList<>();
+    private final List<Undo> undos = new ArrayList<>();
+
+    /** What {@link #written} had before a write. Each write has an array of its own, so no two are equal. */
+    private record Undo(byte[] indexKey, @Nullable Revision before) {}
 
     /**
      * A present key.
@@ -98,7 +106,7 @@ public final class ShardTransaction {
     }
 
     private Reads.@Nullable Found read(TableName table, byte[] key) throws IOException {
-        Reads.Found found = reads.find(table, key, cut);
+        Reads.Found found = cut == null ? reads.find(table, key, null) : reads.findAsOf(table, key, cut, age);
         if (cut == null) {
             long sequence = found == null ? ABSENT : found.row().sequence();
             Condition.OfKey first = seen.putIfAbsent(
@@ -142,7 +150,7 @@ public final class ShardTransaction {
         if (stored) {
             write(new Revision(table, key, -1, Revision.State.DELETED, null, 0, -1));
         } else {
-            written.remove(table.indexKey(key));
+            change(table.indexKey(key), null);
         }
     }
 
@@ -150,7 +158,30 @@ public final class ShardTransaction {
         if (cut != null) {
             throw new IllegalStateException("the transaction was begun to read only");
         }
-        written.put(revision.table().indexKey(revision.key()), revision);
+        change(revision.table().indexKey(revision.key()), revision);
+    }
+
+    private void change(byte[] indexKey, @Nullable Revision revision) {
+        undos.add(new Undo(indexKey, set(indexKey, revision)));
+    }
+
+    private @Nullable Revision set(byte[] indexKey, @Nullable Revision revision) {
+        return revision == null ? written.remove(indexKey) : written.put(indexKey, revision);
+    }
+
+    /** As {@link Tx#savepoint}. */
+    Tx.Savepoint savepoint() {
+        int size = undos.size();
+        Undo last = size == 0 ? null : undos.get(size - 1);
+        return () -> {
+            if (undos.size() < size || (size > 0 && !undos.get(size - 1).equals(last))) {
+                throw new IllegalArgumentException("this transaction has no such savepoint");
+            }
+            while (undos.size() > size) {
+                Undo undo = undos.remove(undos.size() - 1);
+                set(undo.indexKey, undo.before);
+            }
+        };
     }
 
     /** What it has written so far, ordered by table and key. */
@@ -178,7 +209,7 @@ public final class ShardTransaction {
         private Scan(TableName table, KeyRange range) throws IOException {
             this.table = table;
             this.range = range;
-            this.stored = new MergedRows(router, new Listing(table, range, false, false, false), SCANNED_USUALLY, cut);
+            this.stored = new MergedRows(router, new Listing(table, range, false, false, cut != null), SCANNED_USUALLY, cut);
             this.own = new ArrayDeque<>(written.values().stream()
                     .filter(each -> each.table().equals(table) && range.contains(each.key()))
                     .toList());
@@ -197,7 +228,8 @@ public final class ShardTransaction {
                     stored.next();
                 }
                 read = KeyRange.between(range.from(), Arrays.copyOf(next.key(), next.key().length + 1));
-                if (next.state() != Revision.State.DELETED) {
+                boolean expired = cut != null && next.expiresAt() != 0 && next.expiresAt() <= age;
+                if (next.state() != Revision.State.DELETED && !expired) {
                     return next;
                 }
             }
@@ -220,7 +252,7 @@ public final class ShardTransaction {
      * @throws RefusedException with the reason {@code CONDITION_FAILED} if it should be run again
      * @throws OutcomeUnknownException if it may have been committed
      */
-    public @Nullable Written commit() throws IOException {
+    public @Nullable Committed commit() throws IOException {
         Split split = new Split(router.layout(), author, null);
         for (Revision each : written.values()) {
             byte[] value = each.value();

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -38,7 +39,7 @@ public final class Shards {
     /** Longer than a call may wait for locks or for a leader. */
     private static final Duration WRITE_PATIENCE = Duration.ofSeconds(12);
 
-    private static final Duration READ_PATIENCE = Duration.ofSeconds(25);
+    static final Duration READ_PATIENCE = Duration.ofSeconds(25);
 
     private final Replicas replicas;
     private final Router router = new ClusterRouter();
@@ -102,6 +103,11 @@ public final class Shards {
         return led;
     }
 
+    /** An id for a transaction of this member. */
+    String newId() {
+        return coordinator.newId();
+    }
+
     /** Where the shards are. */
     public Replicas replicas() {
         return replicas;
@@ -131,18 +137,20 @@ public final class Shards {
      * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a batch of one shard
      * that this member holds.
      */
-    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) throws IOException {
+    public CompletableFuture<Committed> write(WriteBatch batch, Executor answers) throws IOException {
         Split split = Split.of(layout(), batch);
         int home = split.home();
         RaftMember member = split.parts().isEmpty() ? replicas.acquire(home) : null;
         if (member == null) {
             return start(() -> coordinator.write(split));
         }
+        // Only shard 0 has the principals.
+        WriteBatch own = home == 0 ? batch : batch.withConditions(split.share(home).conditions());
         return member.openDatabase()
                 .shard()
-                .writeAsync(batch, answers)
+                .writeAsync(own, answers)
                 .whenComplete((commit, failure) -> replicas.release(home))
-                .thenApply(commit -> new Written(home, commit, null))
+                .thenApply(commit -> new Committed(home, commit, null))
                 .exceptionallyCompose(failure -> failure.getCause() instanceof LockedException
                         ? start(() -> coordinator.write(split))
                         : CompletableFuture.failedFuture(failure));
@@ -157,7 +165,7 @@ public final class Shards {
      * Completes once no committed transaction has yet to write a key into this member's replica, which must be current. A
      * read of that one key is linearizable afterwards.
      */
-    public CompletableFuture<?> awaitWritten(int shard, TableName table, byte[] key) throws IOException {
+    public CompletableFuture<List<Optional<Ending>>> awaitWritten(int shard, TableName table, byte[] key) throws IOException {
         RaftMember member = replicas.held(shard);
         if (member == null) {
             throw new NotServedException("shard " + shard + " has just moved away from this member");
@@ -165,7 +173,7 @@ public final class Shards {
         LocalParticipant replica = participant(shard, member);
         List<OpenPart> parts = replica.writing(
                 new Footprint().addRead(table, key), replica.database().snapshot());
-        return parts.isEmpty() ? CompletableFuture.completedFuture(parts) : start(() -> replica.endIfDecided(parts));
+        return parts.isEmpty() ? CompletableFuture.completedFuture(List.of()) : start(() -> replica.endIfDecided(parts));
     }
 
     /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */

@@ -1,8 +1,12 @@
 package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.BlockInfo;
+import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Query;
 import io.blockdb.db.ShardLedger;
+import io.blockdb.db.Snapshot;
+import io.blockdb.service.Cut;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +39,18 @@ interface Source {
      */
     record Page(List<Row> rows, boolean more, long entries, long time) {}
 
+    /** The block and the author of an entry. */
+    record Origin(BlockInfo block, String author) {}
+
+    /** Which revisions of a key to read, as {@link Snapshot#history(TableName, byte[], long, int, long)} is told. */
+    record Span(TableName table, byte[] key, long from, int countMax, long bytesMax) {}
+
+    /** A revision. A delete has neither a value nor an erasure. */
+    record Past(Row row, Origin origin) {}
+
+    /** As {@link HistoryPage}. */
+    record History(List<Past> revisions, long next) {}
+
     /** A {@link Query} without its position. */
     record Question(TableName table, String where, String order, int limit, long scanMax, boolean counting) {
         Query query() {
@@ -59,6 +75,13 @@ interface Source {
 
     /** The entry of a key with a sequence, with its value however large. */
     Row fetch(TableName table, byte[] key, long sequence) throws IOException;
+
+    Origin origin(long sequence) throws IOException;
+
+    /** The key of an entry, if there is such an entry in a table. */
+    Optional<byte[]> keyAt(TableName table, long sequence) throws IOException;
+
+    History history(Span span, Cut cut) throws IOException;
 
     Page list(Listing listing, int limit, @Nullable Cut cut) throws IOException;
 

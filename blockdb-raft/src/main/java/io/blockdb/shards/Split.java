@@ -37,11 +37,13 @@ final class Split {
         this.requestId = requestId;
     }
 
-    /** Divides a batch whose conditions are about keys. */
+    /** Divides a batch whose conditions are about keys. Those on rights would add shard 0 to every batch, and are left out. */
     static Split of(ShardLayout layout, WriteBatch batch) {
         Split split = new Split(layout, batch.author(), batch.requestId());
         batch.operations().forEach(split::write);
-        batch.conditions().forEach(condition -> split.expect((Condition.OfKey) condition));
+        batch.conditions().stream()
+                .filter(condition -> !condition.isOnRights())
+                .forEach(condition -> split.expect((Condition.OfKey) condition));
         return split;
     }
 

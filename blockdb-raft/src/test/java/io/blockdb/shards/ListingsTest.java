@@ -10,6 +10,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.service.Cut;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -90,7 +91,7 @@ final class ListingsTest extends WithThreeShards {
                 .filter(entry -> entry.getValue() >= 3)
                 .toList();
         Query query = Query.of(TABLE).where("n >= 3").limit(1 + random.nextInt(7));
-        Searches.Result counted = shards.reads.search(query.counting(), cut);
+        Searches.Result counted = shards.reads.search(query.counting(), cut, () -> {});
         assertEquals(expected.size(), counted.count(), which);
         assertEquals(indexed ? "by-n" : null, counted.index(), which);
         assertEquals(
@@ -105,7 +106,7 @@ final class ListingsTest extends WithThreeShards {
         List<Map.Entry<String, Integer>> found = new ArrayList<>();
         byte[] after = null;
         do {
-            Searches.Result page = shards.reads.search(query.after(after), cut);
+            Searches.Result page = shards.reads.search(query.after(after), cut, () -> {});
             assertTrue(page.hits().size() <= query.limit(), which);
             for (Searches.Hit hit : page.hits()) {
                 found.add(entry(hit.row()));

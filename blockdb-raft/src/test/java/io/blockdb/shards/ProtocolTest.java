@@ -30,6 +30,7 @@ import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.service.Cut;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -180,10 +181,10 @@ final class ProtocolTest extends WithThreeShards {
 
     @Test
     void aRepeatedRequestGetsItsFirstAnswer() throws IOException {
-        Written first = shards.decide(
+        Committed first = shards.decide(
                 "t",
                 Split.of(shards.layout, shards.batch(TABLE, "one", "0a", "1a").requestId("r")));
-        Written again = shards.write(shards.batch(TABLE, "one", "0a", "1a").requestId("r"));
+        Committed again = shards.write(shards.batch(TABLE, "one", "0a", "1a").requestId("r"));
         assertEquals("t", again.transaction());
         assertEquals(first.commit().sequence(), again.commit().sequence());
         assertTrue(again.commit().existing());
@@ -203,7 +204,7 @@ final class ProtocolTest extends WithThreeShards {
 
     @Test
     void aWriteOnceBatchCanBeRepeatedOnlyAsAWhole() throws IOException {
-        Written first = shards.write(shards.batch(PEOPLE, "one", "1a", "2a", "1b"));
+        Committed first = shards.write(shards.batch(PEOPLE, "one", "1a", "2a", "1b"));
         assertEquals(
                 first.transaction(),
                 shards.write(shards.batch(PEOPLE, "one", "1a", "2a", "1b")).transaction());
@@ -219,8 +220,8 @@ final class ProtocolTest extends WithThreeShards {
         shards.prepare("holder", 5, shards.puts("held", "0a", "1a", "1b"));
         refused(Reason.LOCKED, () -> shards.coordinator.commit("younger", 6, shards.puts("younger", "2a", "1a")));
         refused(Reason.LOCKED, () -> shards.coordinator.commit("at-home", 6, shards.puts("younger", "1a", "2a")));
-        Future<Written> older = waiting(() -> shards.coordinator.commit("older", 4, shards.puts("older", "2a", "1a")));
-        Future<Written> plain = waiting(() -> shards.coordinator.write(shards.puts("plain", "1b")));
+        Future<Committed> older = waiting(() -> shards.coordinator.commit("older", 4, shards.puts("older", "2a", "1a")));
+        Future<Committed> plain = waiting(() -> shards.coordinator.write(shards.puts("plain", "1b")));
         shards.shard(1).recover(shards.openParts().get(0));
         older.get();
         plain.get();
@@ -228,8 +229,8 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     /** Returns once a write waits for a lock. Nothing else that it does has a time limit. */
-    private static Future<Written> waiting(Callable<Written> write) {
-        FutureTask<Written> task = new FutureTask<>(write);
+    private static Future<Committed> waiting(Callable<Committed> write) {
+        FutureTask<Committed> task = new FutureTask<>(write);
         Thread thread = new Thread(task);
         thread.start();
         while (thread.getState() != Thread.State.TIMED_WAITING) {

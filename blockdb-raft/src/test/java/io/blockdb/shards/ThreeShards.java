@@ -19,6 +19,7 @@ import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.raft.OverTheWire;
 import io.blockdb.raft.ShardService.Call;
+import io.blockdb.service.Cut;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -195,7 +196,7 @@ final class ThreeShards implements AutoCloseable {
         return Split.of(layout, batch(TABLE, value, names));
     }
 
-    Written write(WriteBatch batch) throws IOException {
+    Committed write(WriteBatch batch) throws IOException {
         return coordinator.write(Split.of(layout, batch));
     }
 
@@ -215,7 +216,7 @@ final class ThreeShards implements AutoCloseable {
     }
 
     /** Leaves a transaction committed, with all parts open. */
-    Written decide(String id, Split split) throws IOException {
+    Committed decide(String id, Split split) throws IOException {
         return over(deadFrom("end")).commit(id, 1, split);
     }
 

@@ -22,6 +22,7 @@ import io.blockdb.server.node.MemberNode;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.InstantSource;
@@ -40,6 +41,7 @@ record Serving(
         ServerConfig config,
         Node node,
         Gate gate,
+        MemoryBudget memory,
         Feed feed,
         TransactionResource transactions,
         HttpServer http,
@@ -62,6 +64,7 @@ record Serving(
         Timings timings = new Timings();
         Node node =
                 startNode(config, handles.options(config).withTimings(timings).withEnvironment(environment));
+        MemoryBudget memory = MemoryBudget.ofHeap();
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
         Feed feed = Feed.of(node, FeedLimits.of(config.limits()));
         feed.bindTo(metrics);
@@ -80,7 +83,7 @@ record Serving(
             TransactionResource transactions = new TransactionResource(config, node, gate);
             routes.addAll(transactions.routes());
             HttpServer http = new HttpServer(config, certificates, node, gate, clock, monitoring, routes).start();
-            return new Serving(config, node, gate, feed, transactions, http, metrics, warnings, shown);
+            return new Serving(config, node, gate, memory, feed, transactions, http, metrics, warnings, shown);
         } catch (RuntimeException | Error e) {
             try (node;
                     metrics;

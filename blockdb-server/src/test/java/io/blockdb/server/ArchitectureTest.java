@@ -79,6 +79,7 @@ class ArchitectureTest {
             "io.blockdb.access",
             "io.blockdb.base",
             "io.blockdb.proof",
+            "io.blockdb.service",
             "io.blockdb.db");
 
     @Test

@@ -36,6 +36,9 @@ public final class Batch {
 
     private static final byte[] EMPTY = {};
 
+    /** The conditions of {@link Principals#basis}: one on the principal, and one on its credential. */
+    private static final int ON_RIGHTS_MAX = 2;
+
     /**
      * An upper bound for an entry of a system table, leaf data and value together. The value may contain the key of an
      * erased entry in base64, and texts that JSON escaping makes up to six times longer.
@@ -182,12 +185,13 @@ public final class Batch {
 
     /** Checks the limits of the conditions and returns the bytes of their keys. */
     private long checkConditions() {
-        if (conditions.size() > CONDITIONS_MAX) {
-            throw new IllegalArgumentException(
-                    "a batch has at most " + CONDITIONS_MAX + " conditions, this one has " + conditions.size());
-        }
         long bytes = 0;
+        int free = 0;
         for (Condition condition : conditions) {
+            if (condition.isOnRights() && free < ON_RIGHTS_MAX) {
+                free++;
+                continue;
+            }
             if (condition instanceof Condition.OfKey ofKey) {
                 bytes += checkLength(ofKey.key(), 1);
             } else if (condition instanceof Condition.RangeUnchanged unchanged) {
@@ -196,6 +200,10 @@ public final class Batch {
                 bytes += from == null ? 0 : checkLength(from, 0);
                 bytes += to == null ? 0 : checkLength(to, 0);
             }
+        }
+        if (conditions.size() - free > CONDITIONS_MAX) {
+            throw new IllegalArgumentException(
+                    "a batch has at most " + CONDITIONS_MAX + " conditions, this one has " + (conditions.size() - free));
         }
         return bytes;
     }

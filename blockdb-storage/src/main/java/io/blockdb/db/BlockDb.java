@@ -543,6 +543,17 @@ public final class BlockDb implements AutoCloseable {
         return blocks.of(sequence);
     }
 
+    /**
+     * The author of an entry, as {@link WriteBatch#author} has set it; empty if it has none. A server records the id of
+     * a {@link #principals principal}.
+     *
+     * @throws IllegalArgumentException if there is no such entry
+     */
+    public String authorOf(long sequence) throws IOException {
+        checkOpen();
+        return blocks.author(sequence);
+    }
+
     /** All tables that were created or have entries, and {@code default}, sorted by name. */
     public List<TableInfo> tables() throws IOException {
         return view().tables();

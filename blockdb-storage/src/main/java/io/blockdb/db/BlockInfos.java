@@ -1,7 +1,9 @@
 package io.blockdb.db;
 
+import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the header data of blocks by height or by sequence, and caches it. Parsing a block of a thousand entries takes
@@ -17,8 +19,11 @@ final class BlockInfos {
     private static final int RUN_BITS = 5;
 
     private final Engine engine;
-    private final AtomicReferenceArray<BlockInfo> kept = new AtomicReferenceArray<>(SLOTS);
+    private final AtomicReferenceArray<Run> kept = new AtomicReferenceArray<>(SLOTS);
     private final AtomicReferenceArray<BlockInfo> keptByHeight = new AtomicReferenceArray<>(SLOTS);
+
+    /** @param author the author of the block's entries in one run of sequences; null if they have several */
+    private record Run(BlockInfo block, long number, @Nullable String author) {}
 
     BlockInfos(Engine engine) {
         this.engine = engine;
@@ -45,6 +50,20 @@ final class BlockInfos {
 
     /** As {@link BlockDb#blockOf}. */
     BlockInfo of(long sequence) throws IOException {
+        return run(sequence).block;
+    }
+
+    /** As {@link BlockDb#authorOf}. */
+    String author(long sequence) throws IOException {
+        String author = run(sequence).author;
+        return author != null ? author : author(engine.ledger().bodyOfSequence(sequence), sequence);
+    }
+
+    private static String author(LedgerBlock block, long sequence) throws IOException {
+        return block.leaf((int) (sequence - block.header().firstSequence())).author();
+    }
+
+    private Run run(long sequence) throws IOException {
         long entries = engine.published().entries();
         if (sequence >= entries) {
             engine.requireWhole();
@@ -53,14 +72,29 @@ final class BlockInfos {
             throw new IllegalArgumentException(
                     "there is no entry " + sequence + ": the newest has sequence " + (entries - 1));
         }
-        int slot = (int) (sequence >>> RUN_BITS) & (SLOTS - 1);
-        BlockInfo block = kept.get(slot);
-        if (block == null
-                || sequence < block.firstSequence()
-                || sequence - block.firstSequence() >= block.entryCount()) {
-            block = BlockInfo.of(engine.ledger().bodyOfSequence(sequence).header());
-            kept.set(slot, block);
+        long number = sequence >>> RUN_BITS;
+        int slot = (int) number & (SLOTS - 1);
+        Run run = kept.get(slot);
+        if (run == null
+                || run.number != number
+                || sequence < run.block.firstSequence()
+                || sequence - run.block.firstSequence() >= run.block.entryCount()) {
+            run = read(engine.ledger().bodyOfSequence(sequence), number);
+            kept.set(slot, run);
         }
-        return block;
+        return run;
+    }
+
+    private static Run read(LedgerBlock body, long number) throws IOException {
+        BlockInfo block = BlockInfo.of(body.header());
+        long first = Math.max(block.firstSequence(), number << RUN_BITS);
+        long end = Math.min(block.firstSequence() + block.entryCount(), (number + 1) << RUN_BITS);
+        String author = author(body, first);
+        for (long next = first + 1; next < end; next++) {
+            if (!author(body, next).equals(author)) {
+                return new Run(block, number, null);
+            }
+        }
+        return new Run(block, number, author);
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
+import java.util.List;
 
 /**
  * What must be true for a batch to be written. Conditions are checked where the batch is decided, so nothing comes
@@ -8,8 +9,15 @@ import io.blockdb.base.TableName;
  * deleted or expired key is absent, and a key whose value was erased is not.
  */
 public sealed interface Condition {
-    /** The table that the condition is about. Not a system table. */
+    /** The table that the condition is about. Not a system table, unless the condition {@link #isOnRights}. */
     TableName table();
+
+    /** Whether this is a condition of {@link Principals#basis}. A few of them do not count against a batch's limits. */
+    default boolean isOnRights() {
+        return this instanceof Unchanged
+                && table().isSystem()
+                && List.of("_principals", "_credentials").contains(table().toString());
+    }
 
     /** A condition about one key. */
     sealed interface OfKey extends Condition {

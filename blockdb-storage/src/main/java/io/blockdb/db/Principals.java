@@ -126,6 +126,31 @@ public final class Principals {
         return value == null ? null : PrincipalsTable.token(key, value);
     }
 
+    /**
+     * The newest entries that the rights of a principal rest on. A batch with these conditions is not written after a
+     * removal, a change of grants, or the end of the credential.
+     *
+     * @param token the id of the API token that the principal has shown; empty for its password; null for neither
+     */
+    public List<Condition.Unchanged> basis(String id, @Nullable String token) throws IOException {
+        View view = views.get();
+        Condition.Unchanged principal = unchanged(view, PrincipalsTable.principalKey(id));
+        if (token == null) {
+            return List.of(principal);
+        }
+        if (!token.isEmpty()) {
+            return List.of(principal, unchanged(view, PrincipalsTable.tokenKey(id, token)));
+        }
+        byte[] key = CredentialsTable.passwordKey(id);
+        Revision password = view.credential(key);
+        return List.of(
+                principal, new Condition.Unchanged(SystemTables.CREDENTIALS, key, password == null ? -1 : password.sequence()));
+    }
+
+    private static Condition.Unchanged unchanged(View view, byte[] key) throws IOException {
+        return new Condition.Unchanged(SystemTables.PRINCIPALS, key, view.newestSequence(SystemTables.PRINCIPALS, key));
+    }
+
     // ---- Changing
 
     /**

@@ -58,6 +58,7 @@ public final class Transaction implements AutoCloseable {
     private final List<Undo> undos = new ArrayList<>();
 
     private String author = "";
+    private List<Condition.Unchanged> rights = List.of();
     private boolean ended;
 
     /** Whether the transaction has ended, and its locks wait for {@link #again}. */
@@ -96,6 +97,12 @@ public final class Transaction implements AutoCloseable {
     /** Sets the author of the entries, as {@link WriteBatch#author}. */
     public Transaction author(String name) {
         this.author = name;
+        return this;
+    }
+
+    /** Commits only if the author still has its rights: see {@link Principals#basis}. */
+    public Transaction expect(List<Condition.Unchanged> basis) {
+        this.rights = List.copyOf(basis);
         return this;
     }
 
@@ -462,6 +469,7 @@ public final class Transaction implements AutoCloseable {
         if (commit != null) {
             batch.add(commit);
         }
+        rights.forEach(batch::expect);
         reads.forEach((table, key, sequence) -> batch.expect(condition(table, key, sequence)));
         for (TransactionScan scan : scans) {
             Condition condition = scan.condition();

@@ -75,6 +75,15 @@ public final class WriteBatch {
         return expect(new Condition.RangeUnchanged(table, range, snapshot.sequence(), snapshot.timeMicros()));
     }
 
+    /** A copy of this batch with other conditions. */
+    public WriteBatch withConditions(List<? extends Condition> others) {
+        WriteBatch copy = new WriteBatch().author(author);
+        copy.operations.addAll(operations);
+        copy.conditions.addAll(others);
+        copy.requestId = requestId;
+        return copy;
+    }
+
     /** Adds any operation, also one on a system table. */
     WriteBatch add(Operation operation) {
         operations.add(operation);

@@ -7,6 +7,11 @@ import java.util.Locale;
 public final class DiskFullException extends IOException {
     private static final long serialVersionUID = 1L;
 
+    /** For the refusal of another process. */
+    public DiskFullException(String message) {
+        super(message);
+    }
+
     /** For a file system with {@code usable} free bytes, if writes are refused below {@code watermark}. */
     public DiskFullException(String directory, long usable, long watermark) {
         super(String.format(

@@ -1,7 +1,7 @@
 package io.blockdb.server.http;
 
-import io.blockdb.server.node.Consistency;
 import io.blockdb.server.node.Node;
+import io.blockdb.service.Consistency;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.io.IOException;

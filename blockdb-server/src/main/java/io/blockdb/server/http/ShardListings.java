@@ -8,7 +8,7 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.SearchLimitException;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.NodeShards;
-import io.blockdb.shards.Cut;
+import io.blockdb.service.Cut;
 import io.blockdb.shards.Listing;
 import io.blockdb.shards.MergedRows;
 import io.blockdb.shards.Reads;
@@ -192,7 +192,7 @@ final class ShardListings {
         ReadBudget.awaitTurn(ctx);
         Searches.Result found;
         try {
-            found = place.all.reads().search(query.after(place.position), place.cut);
+            found = place.all.reads().search(query.after(place.position), place.cut, () -> {});
         } catch (SearchLimitException e) {
             throw new Problem(Problem.Kind.TOO_LARGE, Shown.text(String.valueOf(e.getMessage())));
         } catch (IllegalArgumentException e) {

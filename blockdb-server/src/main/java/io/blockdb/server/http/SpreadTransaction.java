@@ -6,9 +6,9 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.Transaction;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.server.node.NodeShards;
+import io.blockdb.shards.Committed;
 import io.blockdb.shards.ShardTransaction;
 import io.blockdb.shards.Shards;
-import io.blockdb.shards.Written;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -68,7 +68,7 @@ record SpreadTransaction(NodeShards shards, ShardTransaction transaction, Transa
                         .written()
                         .forEach(entry ->
                                 locks.lockAsync(entry.table(), entry.key()).join());
-                Written written = transaction.commit();
+                io.blockdb.shards.Committed written = transaction.commit();
                 locks.commit();
                 return written == null
                         ? null

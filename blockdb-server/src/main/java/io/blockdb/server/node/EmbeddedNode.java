@@ -5,6 +5,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.io.Environment;
+import io.blockdb.service.Consistency;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -46,6 +46,16 @@ abstract class LocalNode implements Node {
     abstract UnavailableException closed(BlockDb taken, IllegalStateException failure);
 
     @Override
+    public final void checkRoom() throws IOException {
+        disk.check();
+    }
+
+    @Override
+    public final Throwable failed(BlockDb written, Throwable failure) {
+        return failure instanceof IllegalStateException e ? closed(written, e) : failed(failure);
+    }
+
+    @Override
     public CompletableFuture<Commit> write(WriteBatch batch, Executor answers) throws IOException {
         BlockDb held = database();
         disk.check();

@@ -1,14 +1,20 @@
 package io.blockdb.server.node;
 
+import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 
 /** The cluster has no leader now. Nothing was done, and asking again later may help. */
-public final class NoLeaderException extends IOException {
+public final class NoLeaderException extends IOException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
     NoLeaderException(Throwable cause) {
         super(
                 "the cluster has no leader now: a majority of its members must reach each other; nothing was written",
                 cause);
+    }
+
+    @Override
+    public ErrorCode code() {
+        return ErrorCode.NO_LEADER;
     }
 }

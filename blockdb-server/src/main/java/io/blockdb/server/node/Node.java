@@ -10,6 +10,10 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.Transaction;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.HostedStore;
+import io.blockdb.service.LocalStore;
+import io.blockdb.service.Replica;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-public interface Node extends AutoCloseable {
+public interface Node extends Replica, AutoCloseable {
     /**
      * Waits until the database is open, and in a cluster until this node is a member. The database may then be read-only: {@link
      * #status} says whether and why.
@@ -42,7 +46,20 @@ public interface Node extends AutoCloseable {
      *
      * @throws UnavailableException if there is none now
      */
+    @Override
     BlockDb database() throws UnavailableException;
+
+    /** All keys of the cluster, without a check of rights. Faces get it from {@code security.Gate}. */
+    default HostedStore store() {
+        NodeShards shards = shards();
+        return shards == null ? new LocalStore(this) : shards.store();
+    }
+
+    /** This node's replica of one shard. It is unavailable while the node holds none. */
+    default Node ledger(int shard) {
+        NodeShards shards = shards();
+        return shards == null ? this : shards.node(shard);
+    }
 
     /**
      * Commits a batch. The future completes once the batch is durable, or fails as {@link BlockDb#write} does.
@@ -115,6 +132,7 @@ public interface Node extends AutoCloseable {
      *
      * @throws UnavailableException if there is no database now
      */
+    @Override
     Principals principals() throws UnavailableException;
 
     /**
@@ -179,6 +197,7 @@ public interface Node extends AutoCloseable {
      * @param maxLagMillis how old the answer to a {@link Consistency#BOUNDED} read may be
      * @throws UnavailableException if nothing can be read now
      */
+    @Override
     CompletableFuture<Void> awaitCurrent(Consistency consistency, long maxLagMillis) throws UnavailableException;
 
     /**

@@ -1,6 +1,7 @@
 package io.blockdb.server.node;
 
 import io.blockdb.db.Commit;
+import io.blockdb.db.Principals;
 import io.blockdb.raft.Census;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
@@ -9,6 +10,7 @@ import io.blockdb.raft.Replicas;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardSettings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.shards.ShardedStore;
 import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,6 +36,7 @@ public final class NodeShards {
 
     private final MemberNode member;
     private final CompletableFuture<Shards> created = new CompletableFuture<>();
+    private final ShardedStore store = new ShardedStore(this::all, this::node);
 
     /**
      * The way to call an interface on any shard.
@@ -128,6 +131,11 @@ public final class NodeShards {
         return created.join();
     }
 
+    /** All shards as one store. */
+    public ShardedStore store() {
+        return store;
+    }
+
     /** As {@link #all}, for a write: fails if the disk of this member is nearly full. */
     public Shards writable() throws IOException {
         member.disk().check();
@@ -189,6 +197,11 @@ public final class NodeShards {
                 }
             }
             return all;
+        }
+
+        @Override
+        public Principals principals() throws UnavailableException {
+            return member.principals();
         }
 
         @Override

@@ -9,6 +9,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.service.Consistency;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,9 @@
 package io.blockdb.server.security;
 
 import io.blockdb.access.Principal;
+import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
+import io.blockdb.db.Principals;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,47 +12,47 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: immutable.
  */
 public final class Caller {
-    private static final long NO_PASSWORD = -1;
+    /**
+     * How a principal was authenticated.
+     *
+     * @param token as in {@link Principals#basis}
+     * @param password sequence of the password that came with the request, or -1
+     * @param entries how many entries the ledger had before the check
+     */
+    record Proof(@Nullable String token, long password, long entries) {
+        static final Proof NONE = new Proof(null, -1, 0);
+    }
 
     /** Any caller, while authentication is off. May do everything, and has no name to record. */
-    public static final Caller ANYBODY = new Caller(null, NO_PASSWORD, true, true);
+    public static final Caller ANYBODY = new Caller(null, Proof.NONE, true, true);
 
     /** An unauthenticated caller, while reads need no authentication. May read the clients' tables and nothing else. */
-    static final Caller READER = new Caller(null, NO_PASSWORD, true, false);
+    static final Caller READER = new Caller(null, Proof.NONE, true, false);
 
     /** An unauthenticated caller who may only use what is open to all. */
-    public static final Caller NOBODY = new Caller(null, NO_PASSWORD, false, false);
+    public static final Caller NOBODY = new Caller(null, Proof.NONE, false, false);
 
     private final @Nullable Principal principal;
-    private final long credential;
+    private final Proof proof;
     private final boolean reads;
     private final boolean everything;
 
-    private Caller(@Nullable Principal principal, long credential, boolean reads, boolean everything) {
+    private Caller(@Nullable Principal principal, Proof proof, boolean reads, boolean everything) {
         this.principal = principal;
-        this.credential = credential;
+        this.proof = proof;
         this.reads = reads;
         this.everything = everything;
     }
 
-    /** A principal authenticated by a token. */
-    static Caller of(Principal principal) {
-        return of(principal, NO_PASSWORD);
+
+    static Caller of(Principal principal, Proof proof) {
+        return new Caller(principal, proof, false, false);
     }
 
-    /**
-     * A principal authenticated by a password.
-     *
-     * @param credential sequence number of the password that was checked
-     */
-    static Caller of(Principal principal, long credential) {
-        return new Caller(principal, credential, false, false);
+    Proof proof() {
+        return proof;
     }
 
-    /** Sequence number of the password that was checked; meaningless after authentication by a token. */
-    long credential() {
-        return credential;
-    }
 
     /** The principal; null if the caller is not authenticated. */
     public @Nullable Principal principal() {
@@ -76,6 +78,12 @@ public final class Caller {
     public boolean mayWrite(TableName table) {
         Principal known = principal;
         return !table.isSystem() && (everything || (known != null && known.mayWrite(table)));
+    }
+
+    /** Whether the caller may write to some table. */
+    public boolean mayWriteAny() {
+        Principal known = principal;
+        return isAdmin() || (known != null && known.grants().stream().anyMatch(grant -> grant.role() == Role.WRITER));
     }
 
     /** Whether the caller may read headers, leaf data and proofs of all tables. */

@@ -1,7 +1,9 @@
 package io.blockdb.server.security;
 
+import io.blockdb.service.ErrorCode;
+
 /** The caller lacks a right. */
-public final class ForbiddenException extends RuntimeException {
+public final class ForbiddenException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
     /**
@@ -9,5 +11,10 @@ public final class ForbiddenException extends RuntimeException {
      */
     public ForbiddenException(String message) {
         super(message, null, false, false);
+    }
+
+    @Override
+    public ErrorCode code() {
+        return ErrorCode.FORBIDDEN;
     }
 }

@@ -15,6 +15,7 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.Locale;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -149,8 +150,22 @@ public final class Gate {
         if (principal.isEmpty()) {
             return settings.enabled() ? Caller.NOBODY : Caller.ANYBODY;
         }
+        Caller.Proof proof = new Caller.Proof(null, -1, entries());
         Principal known = node.principals().find(principal);
-        return known == null || !known.active() ? Caller.NOBODY : Caller.of(known);
+        return known == null || !known.active() ? Caller.NOBODY : Caller.of(known, proof);
+    }
+
+    private long entries() throws IOException {
+        return node.database().snapshot().sequence();
+    }
+
+    /**
+     * The way to the data for a caller that was admitted.
+     *
+     * @param threads runs what follows a wait for the cluster
+     */
+    public Guard guard(RequestFacts facts, Caller caller, Executor threads) {
+        return new Guard(this, node, facts, caller, threads);
     }
 
     /**
@@ -163,14 +178,16 @@ public final class Gate {
     public @Nullable Caller again(RequestFacts facts, Caller caller) throws IOException {
         Principal known = caller.principal();
         String header = facts.authorization();
-        if (known == null || header == null) {
+        if (known == null) {
             return caller;
         }
-        boolean token = header.regionMatches(true, 0, "Bearer ", 0, 7);
-        Principal now = token
-                ? byToken(header.substring(7).strip())
-                : still(node.principals(), known.id(), caller.credential());
-        return now != null && now.active() ? Caller.of(now, caller.credential()) : null;
+        Caller.Proof proof = new Caller.Proof(caller.proof().token(), caller.proof().password(), entries());
+        Principal now = header == null
+                ? node.principals().find(known.id())
+                : header.regionMatches(true, 0, "Bearer ", 0, 7)
+                        ? byToken(header.substring(7).strip())
+                        : still(node.principals(), known.id(), proof.password());
+        return now != null && now.active() ? Caller.of(now, proof) : null;
     }
 
     private Caller admit(RequestFacts facts, String header) throws IOException {
@@ -181,10 +198,11 @@ public final class Gate {
             throw new UnauthorizedException(
                     "the Authorization header is not valid: expected 'Bearer TOKEN' or 'Basic …'");
         }
+        long entries = entries();
         if (scheme.equals("basic")) {
             String[] nameAndPassword = basic(shown);
             Principals.Proven proven = byPassword(facts, nameAndPassword[0], nameAndPassword[1]);
-            return Caller.of(proven.principal(), proven.credential());
+            return Caller.of(proven.principal(), new Caller.Proof("", proven.credential(), entries));
         }
         Principal principal = byToken(shown);
         if (principal == null) {
@@ -197,7 +215,8 @@ public final class Gate {
             }
             throw new UnauthorizedException("the token is unknown, expired or revoked");
         }
-        return Caller.of(principal);
+        TokenText token = Sessions.isToken(shown) ? null : TokenText.parse(shown);
+        return Caller.of(principal, new Caller.Proof(token == null ? "" : token.id(), -1, entries));
     }
 
     private @Nullable Principal byToken(String shown) throws IOException {

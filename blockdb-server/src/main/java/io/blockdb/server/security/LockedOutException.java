@@ -1,10 +1,12 @@
 package io.blockdb.server.security;
 
+import io.blockdb.service.ErrorCode;
+
 /**
  * The attempt was not checked, because of too many failures from this source or for this principal, or because too many
  * passwords are being checked.
  */
-public final class LockedOutException extends RuntimeException {
+public final class LockedOutException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
     private final int retryAfterSeconds;
@@ -20,5 +22,10 @@ public final class LockedOutException extends RuntimeException {
     /** Seconds after which another attempt is accepted. */
     public int retryAfterSeconds() {
         return retryAfterSeconds;
+    }
+
+    @Override
+    public ErrorCode code() {
+        return ErrorCode.BUSY;
     }
 }

@@ -1,7 +1,9 @@
 package io.blockdb.server.security;
 
+import io.blockdb.service.ErrorCode;
+
 /** The caller is not authenticated. */
-public final class UnauthorizedException extends RuntimeException {
+public final class UnauthorizedException extends RuntimeException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
     private final String principal;
@@ -27,5 +29,10 @@ public final class UnauthorizedException extends RuntimeException {
      */
     public String principal() {
         return principal;
+    }
+
+    @Override
+    public ErrorCode code() {
+        return ErrorCode.UNAUTHORIZED;
     }
 }

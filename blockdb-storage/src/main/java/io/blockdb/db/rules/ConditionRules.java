@@ -37,7 +37,7 @@ final class ConditionRules {
     void check(List<Condition> conditions) throws IOException {
         int keysLeft = Batch.CONDITIONS_MAX;
         for (Condition condition : conditions) {
-            if (condition.table().isSystem()) {
+            if (condition.table().isSystem() && !condition.isOnRights()) {
                 throw new RefusedException(
                         Reason.INVALID,
                         List.of(),

@@ -1,6 +1,8 @@
 package io.blockdb.shards;
 
 import io.blockdb.db.Commit;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.service.Written;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,4 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param commit its batch there. The entries of other shards get their sequences a moment later
  * @param transaction id of its decision in {@code _tx}, which is the last entry of that batch; null if it needed none
  */
-public record Written(int home, Commit commit, @Nullable String transaction) {}
+public record Committed(int home, Commit commit, @Nullable String transaction) {
+    Written in(ShardLayout layout) {
+        return new Written(commit, layout.ledger(home).toString(), transaction);
+    }
+}

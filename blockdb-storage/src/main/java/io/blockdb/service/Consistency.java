@@ -1,4 +1,4 @@
-package io.blockdb.server.node;
+package io.blockdb.service;
 
 import java.util.Locale;
 

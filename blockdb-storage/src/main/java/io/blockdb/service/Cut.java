@@ -1,4 +1,4 @@
-package io.blockdb.shards;
+package io.blockdb.service;
 
 import java.util.Arrays;
 import java.util.List;

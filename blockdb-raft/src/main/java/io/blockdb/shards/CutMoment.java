@@ -1,0 +1,157 @@
+package io.blockdb.shards;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockInfo;
+import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
+import io.blockdb.service.At;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
+import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.Place;
+import io.blockdb.service.Replica;
+import io.blockdb.service.Scan;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All shards at a cut.
+ *
+ * @param first shard 0, which knows the names of the authors
+ * @param values as {@link At#values}
+ */
+record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implements Moment {
+    /** Makes a read at a cut that a client has chosen. */
+    static <T extends @Nullable Object> T existing(Task<T> read) throws IOException {
+        try {
+            return read.run();
+        } catch (IllegalArgumentException e) {
+            throw new NoSuchMomentException(e);
+        }
+    }
+
+    /**
+     * A revision with as much as was asked for.
+     *
+     * @param block its block, if that is known already
+     */
+    static Entry entry(Reads reads, Replica first, Revision revision, @Nullable BlockInfo block, Detail detail)
+            throws IOException {
+        String ledger = reads.ledgerOf(revision.table(), revision.key());
+        if (revision.sequence() < 0 || !detail.has(Detail.PLACE)) {
+            return new Entry(revision, ledger, null, null);
+        }
+        if (block != null && !detail.has(Detail.AUTHOR)) {
+            return new Entry(revision, ledger, Place.of(block), null);
+        }
+        Source.Origin origin = reads.origin(revision.table(), revision.key(), revision.sequence());
+        return new Entry(revision, ledger, Place.of(origin.block()), detail.has(Detail.AUTHOR) ? Entry.Author.of(origin.author(), first) : null);
+    }
+
+    private Entry entry(TableName table, Row row, @Nullable BlockInfo block, Detail detail) throws IOException {
+        values.accept(row.leftOut());
+        return entry(reads, first, reads.revision(table, row), block, detail);
+    }
+
+    private static TableName ofClients(TableName table) {
+        if (table.isSystem()) {
+            throw new IllegalArgumentException("each ledger has a table '" + table + "' of its own: name a ledger");
+        }
+        return table;
+    }
+
+    @Override
+    public long entries() throws IOException {
+        return existing(() -> reads.entries(cut));
+    }
+
+    @Override
+    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+        TableName checked = ofClients(table);
+        Reads.Found found = CutMoment.<Reads.@Nullable Found>existing(() -> reads.find(checked, key, cut));
+        return found == null ? null : entry(table, found.row(), found.block(), detail);
+    }
+
+    @Override
+    public Entries scan(Scan scan) throws IOException {
+        Listing listing = new Listing(
+                ofClients(scan.table()), scan.range(), scan.reverse(), scan.detail() == Detail.KEY, scan.expired());
+        MergedRows rows = existing(() -> reads.list(listing, scan.expected(), cut));
+        return new Entries() {
+            private @Nullable Row row;
+
+            @Override
+            public boolean next() throws IOException {
+                // A row is taken only when the next one is wanted, because that may fetch another page.
+                if (row != null) {
+                    rows.next();
+                }
+                row = rows.peek();
+                return row != null;
+            }
+
+            @Override
+            public byte[] key() {
+                return Objects.requireNonNull(row).key();
+            }
+
+            @Override
+            public long sequence() {
+                return Objects.requireNonNull(row).sequence();
+            }
+
+            @Override
+            public Entry entry() throws IOException {
+                return CutMoment.this.entry(scan.table(), Objects.requireNonNull(row), null, scan.detail());
+            }
+
+            @Override
+            public void close() {
+                rows.clear();
+            }
+        };
+    }
+
+    /** Each shard stops at the query's limit of entries to read. */
+    @Override
+    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+        TableName table = ofClients(query.table());
+        Searches.Result found = reads.search(query, cut, goingOn);
+        List<Matches.Hit> hits = found.hits().stream()
+                .map(hit -> new Matches.Hit(
+                        hit.row().key(), hit.row().sequence(), hit.position(), () -> entry(table, hit.row(), null, detail)))
+                .toList();
+        return new Matches(hits, found.next(), found.count(), found.examined(), found.index());
+    }
+
+    @Override
+    public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
+        Source.Span span = new Source.Span(ofClients(table), key, from, countMax, bytesMax);
+        Source.History page = existing(() -> reads.history(span, cut));
+        List<Entry> revisions = new ArrayList<>();
+        for (Source.Past past : page.revisions()) {
+            revisions.add(new Entry(
+                    past.row().revision(table),
+                    reads.ledgerOf(table, key),
+                    Place.of(past.origin().block()),
+                    Entry.Author.of(past.origin().author(), first)));
+        }
+        return new History(revisions, page.next());
+    }
+
+    @Override
+    public List<Table> tables(boolean sizes) throws IOException {
+        return existing(() -> reads.tables(sizes, cut)).stream()
+                .map(table -> new Table(table.info(), sizes ? table.size() : null))
+                .toList();
+    }
+}

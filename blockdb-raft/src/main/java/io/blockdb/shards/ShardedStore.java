@@ -1,0 +1,179 @@
+package io.blockdb.shards;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.service.At;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Cut;
+import io.blockdb.service.HostedStore;
+import io.blockdb.service.LocalStore;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Place;
+import io.blockdb.service.Replica;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
+import io.blockdb.service.Written;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All shards as one {@link Store}, seen from one member. It routes, merges, and commits in two phases. Each ledger has
+ * system tables of its own, so it reads none of them.
+ *
+ * <p>Threading: any thread.
+ */
+public final class ShardedStore implements HostedStore {
+    private final Task<Shards> shards;
+    private final IntFunction<Replica> replicas;
+
+    /**
+     * @param shards fails while this member does not serve
+     * @param replicas this member's replica of each shard, which fails while the member holds none
+     */
+    public ShardedStore(Task<Shards> shards, IntFunction<Replica> replicas) {
+        this.shards = shards;
+        this.replicas = replicas;
+    }
+
+    /** Every member holds shard 0, which has the tables and the principals. */
+    private Replica first() {
+        return replicas.apply(0);
+    }
+
+    @Override
+    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) {
+        return Task.start(() -> {
+            first().checkRoom();
+            Shards all = shards.run();
+            ShardLayout layout = all.layout();
+            return all.write(batch, answers).thenApply(committed -> committed.in(layout));
+        });
+    }
+
+    @Override
+    public CompletableFuture<Moment> read(At at) {
+        return Task.start(() -> {
+            Shards all = shards.run();
+            At.Keys keys = at.keys();
+            Cut cut = at.cut();
+            if (keys != null && keys.list().size() == 1 && at.micros() == null && (cut == null || cut.heights().size() == 1)) {
+                int shard = shardOf(keys.table(), keys.list().get(0));
+                if (isHere(shard)) {
+                    return readHere(all, shard, keys, at);
+                }
+            }
+            return all.start(() -> new CutMoment(all.reads(), first(), cut(all, at), at.values()));
+        });
+    }
+
+    /** Whether this member serves a shard itself. */
+    public boolean isHere(int shard) throws IOException {
+        return shard == 0 || shards.run().replicas().serving(shard) != null;
+    }
+
+    /** Reads one key of this member's replica, and blocks no thread. */
+    private CompletableFuture<Moment> readHere(Shards all, int shard, At.Keys key, At at) throws IOException {
+        Replica replica = replicas.apply(shard);
+        CompletableFuture<?> current = replica.awaitCurrent(at.consistency(), at.maxLagMillis());
+        if (at.consistency() != Consistency.EVENTUAL) {
+            current = current.thenCompose(
+                    now -> Task.start(() -> all.awaitWritten(shard, key.table(), key.list().get(0))));
+        }
+        return current.thenCompose(now -> Task.now(() -> new LocalStore(replica).moment(at)));
+    }
+
+    private static Cut cut(Shards all, At at) throws IOException {
+        Cut cut = at.cut();
+        Long micros = at.micros();
+        At.Keys keys = at.keys();
+        if (cut != null && cut.heights().size() != all.layout().count()) {
+            throw new IllegalArgumentException(
+                    "a cut of this cluster has " + all.layout().count() + " heights, but '" + cut + "' has " + cut.heights().size());
+        }
+        if (micros != null) {
+            return CutMoment.existing(() -> all.reads().cutAt(micros));
+        }
+        return cut != null ? cut : keys == null ? all.reads().cut() : all.reads().cutOf(keys.table(), keys.list());
+    }
+
+    @Override
+    public CompletableFuture<Tx> begin(Tx.Options options) {
+        return Task.start(() -> {
+            Shards all = shards.run();
+            return first().awaitCurrent(options.consistency(), 0)
+                    .thenCompose(current -> all.<Tx>start(() -> new ShardedTx(all, first(), options)));
+        });
+    }
+
+    @Override
+    public long expiryAfter(Duration lifetime) throws IOException {
+        return first().database().expiryAfter(lifetime);
+    }
+
+    @Override
+    public Commit define(Operation definition, String author) throws IOException {
+        if (!(definition instanceof Operation.DeleteIndex)) {
+            first().checkRoom();
+        }
+        return shards.run().define(definition, author);
+    }
+
+    @Override
+    public List<String> ledgers() throws IOException {
+        return shards.run().layout().ledgers().stream().map(LedgerId::toString).toList();
+    }
+
+    @Override
+    public int shardOf(TableName table, byte[] key) throws IOException {
+        return shards.run().layout().shardOf(table, key);
+    }
+
+    @Override
+    public boolean waitsForMembers() {
+        return true;
+    }
+
+    @Override
+    public TableInfo table(TableName name) throws IOException {
+        return first().database().shard().table(name);
+    }
+
+    @Override
+    public boolean knowsRequest(WriteBatch batch) throws IOException {
+        Shards all = shards.run();
+        byte[] id = batch.requestId();
+        return id != null && all.knowsRequest(Split.of(all.layout(), batch).home(), batch.author(), id);
+    }
+
+    @Override
+    public byte @Nullable [] keyAt(TableName table, int shard, long sequence) throws IOException {
+        Shards all = shards.run();
+        return shard < 0 || shard >= all.layout().count() ? null : all.reads().keyAt(table, shard, sequence);
+    }
+
+    @Override
+    public @Nullable Ended outcome(String transaction) throws IOException {
+        Ending decision = shards.run().decision(transaction);
+        return decision == null ? null : ended(decision);
+    }
+
+    @Override
+    public Ended abort(String transaction, String reason) throws IOException {
+        return ended(shards.run().settle(transaction, reason));
+    }
+
+    private Ended ended(Ending ending) throws IOException {
+        return new Ended(ending.outcome(), ledgers().get(ending.shard()), Place.of(ending.block()));
+    }
+}

@@ -1,0 +1,123 @@
+package io.blockdb.shards;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Condition;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Revision;
+import io.blockdb.db.Transaction;
+import io.blockdb.db.Transactions;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Replica;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
+import io.blockdb.service.Written;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** A transaction on all shards. */
+final class ShardedTx implements Tx {
+    private final Shards all;
+    private final Replica first;
+    private final ShardTransaction transaction;
+
+    /** Writes nothing. It holds the locks for the keys of all shards, so one member sees every deadlock. */
+    private final Transaction locks;
+
+    /** @param first shard 0, which must be current */
+    ShardedTx(Shards all, Replica first, Tx.Options options) throws IOException {
+        String id = options.id();
+        Transactions ofFirst = first.database().transactions();
+        this.all = all;
+        this.first = first;
+        this.transaction = all.begin(id == null ? all.newId() : id, options.author(), options.readOnly());
+        this.locks = options.readOnly() ? ofFirst.beginReadOnly() : id == null ? ofFirst.begin() : ofFirst.begin(id);
+    }
+
+    @Override
+    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+        ShardTransaction.Entry found = transaction.find(table, key);
+        return found == null ? null : CutMoment.entry(all.reads(), first, found.revision(), found.block(), detail);
+    }
+
+    @Override
+    public Entries scan(TableName table, KeyRange range, Detail detail) throws IOException {
+        ShardTransaction.Scan scan = transaction.scan(table, range);
+        return new Entries() {
+            private @Nullable Revision revision;
+
+            @Override
+            public boolean next() throws IOException {
+                revision = scan.next();
+                return revision != null;
+            }
+
+            @Override
+            public byte[] key() {
+                return Objects.requireNonNull(revision).key();
+            }
+
+            @Override
+            public long sequence() {
+                return Objects.requireNonNull(revision).sequence();
+            }
+
+            @Override
+            public Entry entry() throws IOException {
+                return CutMoment.entry(all.reads(), first, Objects.requireNonNull(revision), null, detail);
+            }
+
+            @Override
+            public void close() {
+                scan.close();
+            }
+        };
+    }
+
+    @Override
+    public void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException {
+        transaction.put(table, key, value, expiresAt);
+    }
+
+    @Override
+    public void delete(TableName table, byte[] key) throws IOException {
+        transaction.delete(table, key);
+    }
+
+    @Override
+    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) {
+        return Task.start(() -> locks.lockAsync(table, key));
+    }
+
+    @Override
+    public Savepoint savepoint() {
+        return transaction.savepoint();
+    }
+
+    /** The rights are in shard 0, which has no order with the other ledgers. The caller has just checked them. */
+    @Override
+    public CompletableFuture<@Nullable Written> commit(List<Condition.Unchanged> rights, Executor answers)
+            throws IOException {
+        first.checkRoom();
+        return all.<@Nullable Written>start(() -> {
+            try (locks) {
+                for (Revision entry : transaction.written()) {
+                    Task.await(locks.lockAsync(entry.table(), entry.key()));
+                }
+                Committed committed = transaction.commit();
+                locks.commit();
+                return committed == null ? null : committed.in(all.layout());
+            }
+        });
+    }
+
+    @Override
+    public void rollback() {
+        locks.rollback();
+    }
+}

@@ -1,0 +1,124 @@
+package io.blockdb.server.security;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Query;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A moment as one caller may see it.
+ *
+ * @param caller with the rights that held when the moment was fixed
+ */
+record GuardedMoment(Moment moment, Caller caller) implements Moment {
+    /** An entry without the name of its author, unless the caller may see it. */
+    static Entry shown(Entry entry, Caller caller) {
+        Entry.Author author = entry.author();
+        return author == null || caller.mayAudit() || caller.id().equals(author.id())
+                ? entry
+                : new Entry(entry.revision(), entry.ledger(), entry.place(), new Entry.Author(author.id(), null));
+    }
+
+    /**
+     * Entries for a caller.
+     *
+     * @param allowed called after each step. It fails if the caller may not see what was read
+     */
+    static Entries shown(Entries entries, Task<Caller> allowed) {
+        return new Entries() {
+            private Caller caller = Caller.NOBODY;
+
+            @Override
+            public boolean next() throws IOException {
+                boolean more = entries.next();
+                caller = allowed.run();
+                return more;
+            }
+
+            @Override
+            public byte[] key() throws IOException {
+                return entries.key();
+            }
+
+            @Override
+            public long sequence() throws IOException {
+                return entries.sequence();
+            }
+
+            @Override
+            public Entry entry() throws IOException {
+                return shown(entries.entry(), caller);
+            }
+
+            @Override
+            public void close() throws IOException {
+                entries.close();
+            }
+        };
+    }
+
+    @Override
+    public Cut cut() throws IOException {
+        return moment.cut();
+    }
+
+    @Override
+    public long entries() throws IOException {
+        return moment.entries();
+    }
+
+    @Override
+    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+        caller.requireRead(table);
+        Entry entry = moment.get(table, key, detail);
+        return entry == null ? null : shown(entry, caller);
+    }
+
+    @Override
+    public Entries scan(Scan scan) throws IOException {
+        caller.requireRead(scan.table());
+        Entries entries = moment.scan(scan);
+        return scan.detail().has(Detail.AUTHOR) ? shown(entries, () -> caller) : entries;
+    }
+
+    @Override
+    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+        caller.requireRead(query.table());
+        Matches found = moment.find(query, detail, goingOn);
+        List<Matches.Hit> hits = found.hits().stream()
+                .map(hit -> new Matches.Hit(hit.key(), hit.sequence(), hit.position(), () -> shown(hit.entry().run(), caller)))
+                .toList();
+        return new Matches(hits, found.next(), found.count(), found.examined(), found.index());
+    }
+
+    @Override
+    public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
+        caller.requireRead(table);
+        History page = moment.history(table, key, from, countMax, bytesMax);
+        return new History(page.revisions().stream().map(entry -> shown(entry, caller)).toList(), page.next());
+    }
+
+    /** A writer sees the rules of its tables, but not their sizes. */
+    @Override
+    public List<Table> tables(boolean sizes) throws IOException {
+        List<Table> shown = new ArrayList<>();
+        for (Table table : moment.tables(sizes)) {
+            if (caller.mayAudit() || caller.mayRead(table.info().name())) {
+                shown.add(table);
+            } else if (caller.mayWrite(table.info().name())) {
+                shown.add(new Table(table.info(), null));
+            }
+        }
+        return shown;
+    }
+}

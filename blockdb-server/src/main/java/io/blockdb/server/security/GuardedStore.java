@@ -1,0 +1,218 @@
+package io.blockdb.server.security;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Condition;
+import io.blockdb.db.ConflictException;
+import io.blockdb.db.DuplicateKeyException;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.service.At;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.HostedStore;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
+import io.blockdb.service.Written;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A store as one caller may use it. It is the only way from a face to entries.
+ *
+ * <p>A read is checked after its moment is fixed. A write carries the entries that give the caller its rights as
+ * conditions, so the ledger refuses it if it comes after a revocation. The caller is the author of all that it writes.
+ *
+ * <p>Threading: any thread.
+ */
+public final class GuardedStore implements HostedStore {
+    /** How often a write is tried while the rights of its author keep changing. */
+    private static final int ATTEMPTS_MAX = 20;
+
+    private final HostedStore store;
+    private final Guard guard;
+
+    GuardedStore(HostedStore store, Guard guard) {
+        this.store = store;
+        this.guard = guard;
+    }
+
+    /**
+     * Fails if the caller may not read or write a table. A face needs this only for what never
+     * reaches a ledger, such as messages and queued commands.
+     */
+    public void check(TableName table, boolean writes) throws IOException {
+        if (writes) {
+            guard.now().requireWrite(table);
+        } else {
+            guard.now().requireRead(table);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) {
+        return write(batch, answers, 1);
+    }
+
+    private CompletableFuture<Written> write(WriteBatch batch, Executor answers, int attempt) {
+        return guard.current(Consistency.LINEARIZABLE, 0).thenCompose(current -> Task.start(() -> {
+            Guard.Rights rights = guard.rights();
+            boolean reads = check(rights.caller(), batch);
+            if (rights.basis().isEmpty()) {
+                return store.write(batch.author(rights.caller().id()), answers);
+            }
+            List<Condition> conditions = new ArrayList<>(rights.basis());
+            conditions.addAll(batch.conditions());
+            WriteBatch own = batch.withConditions(conditions).author(rights.caller().id());
+            CompletableFuture<Written> written = store.write(own, answers).exceptionallyCompose(failure ->
+                    isOnRights(failure) && attempt < ATTEMPTS_MAX
+                            ? write(batch, answers, attempt + 1)
+                            : CompletableFuture.failedFuture(reads ? failure : hidden(failure)));
+            return reads ? written : written.thenCompose(done -> done.commit().existing()
+                    ? Task.later(guard.threads(), () -> ownRepetition(own, done))
+                    : CompletableFuture.completedFuture(done));
+        }));
+    }
+
+    /** Fails if the caller may not write a batch. Returns whether it may read all that the batch writes. */
+    private static boolean check(Caller caller, WriteBatch batch) {
+        boolean reads = true;
+        TableName checked = null;
+        for (Operation operation : batch.operations()) {
+            TableName table = operation instanceof Operation.Put put ? put.table() : ((Operation.Delete) operation).table();
+            if (!table.equals(checked)) {
+                caller.requireWrite(table);
+                reads &= caller.mayRead(table);
+                checked = table;
+            }
+        }
+        batch.conditions().forEach(condition -> caller.requireRead(condition.table()));
+        return reads;
+    }
+
+    /** Whether a write was refused because the rights of its author have changed since they were checked. */
+    static boolean isOnRights(Throwable failure) {
+        return Task.cause(failure) instanceof ConflictException conflict && conflict.condition().isOnRights();
+    }
+
+    /** A writer who may not read must not learn that it has guessed a stored value, unless it has written that itself. */
+    private Written ownRepetition(WriteBatch batch, Written existing) throws IOException {
+        if (!store.knowsRequest(batch)) {
+            throw exists();
+        }
+        return existing;
+    }
+
+    /** A refusal for a writer who may not read. It does not say which operation has met what. */
+    static Throwable hidden(Throwable failure) {
+        if (!(Task.cause(failure) instanceof RefusedException refused)) {
+            return failure;
+        }
+        return switch (refused.reason()) {
+            case DUPLICATE_KEY, PARTLY_STORED -> exists();
+            case DUPLICATE_VALUE ->
+                new RefusedException(
+                        refused.reason(), List.of(), "a unique index already has a value of this write; nothing was written");
+            default -> failure;
+        };
+    }
+
+    static DuplicateKeyException exists() {
+        return new DuplicateKeyException(List.of(), "a key of the batch already exists");
+    }
+
+    @Override
+    public CompletableFuture<Moment> read(At at) {
+        At.Keys keys = at.keys();
+        CompletableFuture<Moment> fixed = Task.start(() -> {
+            if (keys != null && !guard.caller().mayAudit()) {
+                guard.caller().requireRead(keys.table());
+            }
+            return store.read(at);
+        });
+        return Task.after(fixed, guard.threads(), () -> guard.current(at.consistency(), at.maxLagMillis())
+                .thenApply(caller -> new GuardedMoment(fixed.join(), caller)));
+    }
+
+    /** A caller who may write nothing gets a transaction that only reads, because any other may leave an entry. */
+    @Override
+    public CompletableFuture<Tx> begin(Tx.Options options) {
+        Caller caller = guard.caller();
+        Tx.Options own = new Tx.Options(
+                options.id(), caller.id(), options.readOnly() || !caller.mayWriteAny(), options.consistency());
+        return store.begin(own).thenApply(begun -> new GuardedTx(begun, store.waitsForMembers(), guard));
+    }
+
+    @Override
+    public long expiryAfter(Duration lifetime) throws IOException {
+        return store.expiryAfter(lifetime);
+    }
+
+    @Override
+    public Commit define(Operation definition, String author) throws IOException {
+        return store.define(definition, guard.confirmAdmin());
+    }
+
+    /** Creates a table whose name and rules the server has chosen. The right to write to it is enough. */
+    public Commit createForWriter(Operation.CreateTable table) throws IOException {
+        Caller caller = Task.await(guard.confirm(Consistency.LINEARIZABLE, 0));
+        caller.requireWrite(table.table());
+        return store.define(table, caller.id());
+    }
+
+    @Override
+    public List<String> ledgers() throws IOException {
+        return store.ledgers();
+    }
+
+    @Override
+    public int shardOf(TableName table, byte[] key) throws IOException {
+        return store.shardOf(table, key);
+    }
+
+    @Override
+    public boolean waitsForMembers() {
+        return store.waitsForMembers();
+    }
+
+    @Override
+    public TableInfo table(TableName name) throws IOException {
+        if (!guard.caller().mayRead(name)) {
+            guard.caller().requireWrite(name);
+        }
+        return store.table(name);
+    }
+
+    @Override
+    public boolean knowsRequest(WriteBatch batch) throws IOException {
+        return store.knowsRequest(batch.author(guard.caller().id()));
+    }
+
+    @Override
+    public byte @Nullable [] keyAt(TableName table, int shard, long sequence) throws IOException {
+        byte[] key = store.keyAt(table, shard, sequence);
+        Task.await(guard.current(Consistency.LINEARIZABLE, 0)).requireRead(table);
+        return key;
+    }
+
+    /** The id of a transaction cannot be guessed, and its outcome names no key. */
+    @Override
+    public @Nullable Ended outcome(String transaction) throws IOException {
+        return store.outcome(transaction);
+    }
+
+    @Override
+    public Ended abort(String transaction, String reason) throws IOException {
+        if (!Task.await(guard.confirm(Consistency.LINEARIZABLE, 0)).mayWriteAny()) {
+            throw new ForbiddenException("aborting a transaction writes to the ledger: this requires the role writer");
+        }
+        return store.abort(transaction, reason);
+    }
+}

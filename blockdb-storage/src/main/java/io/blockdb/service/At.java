@@ -1,0 +1,65 @@
+package io.blockdb.service;
+
+import io.blockdb.base.TableName;
+import java.util.List;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which moment to read, such as {@code At.NOW.time(micros).only(table, key)}.
+ *
+ * @param consistency how current the member of a cluster must be
+ * @param maxLagMillis how old the answer to a {@link Consistency#BOUNDED} read may be
+ * @param cut the newest blocks to see, or null
+ * @param micros the time to see, in microseconds since the Unix epoch, or null
+ * @param keys the only keys that will be read, or null
+ * @param values receives the length of a large value before the value is read. An exception ends the read
+ */
+public record At(
+        Consistency consistency,
+        long maxLagMillis,
+        @Nullable Cut cut,
+        @Nullable Long micros,
+        @Nullable Keys keys,
+        IntConsumer values) {
+    /** The present, with every write that was acknowledged before. */
+    public static final At NOW = new At(Consistency.LINEARIZABLE, 0, null, null, null, length -> {});
+
+    /**
+     * Some keys of one table.
+     *
+     * @param table the table
+     * @param list the keys
+     */
+    public record Keys(TableName table, List<byte[]> list) {}
+
+    /** The same moment with another consistency. */
+    public At consistency(Consistency wanted, long lagMillis) {
+        return new At(wanted, lagMillis, cut, micros, keys, values);
+    }
+
+    /** The moment of a cut. If only one key is read, a cut of one height means the ledger of that key. */
+    public At cut(Cut heights) {
+        return new At(consistency, maxLagMillis, heights, null, keys, values);
+    }
+
+    /** The moment after the last blocks that are not later than a time. */
+    public At time(long time) {
+        return new At(consistency, maxLagMillis, null, time, keys, values);
+    }
+
+    /** A moment that is valid only for one key. With shards, only the shard of that key is asked. */
+    public At only(TableName table, byte[] key) {
+        return only(table, List.of(key));
+    }
+
+    /** A moment that is valid only for some keys. With shards, only the shards of these keys are asked. */
+    public At only(TableName table, List<byte[]> wanted) {
+        return new At(consistency, maxLagMillis, cut, micros, new Keys(table, wanted), values);
+    }
+
+    /** The same moment, for a caller that counts its memory. */
+    public At announcing(IntConsumer lengths) {
+        return new At(consistency, maxLagMillis, cut, micros, keys, lengths);
+    }
+}

@@ -1,0 +1,110 @@
+package io.blockdb.service;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Cursor;
+import io.blockdb.db.HistoryPage;
+import io.blockdb.db.Hits;
+import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
+import io.blockdb.db.Snapshot;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TableSize;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A snapshot of one ledger in this process. */
+record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Moment {
+    /** A revision of a database with as much as was asked for. */
+    static Entry entry(Replica replica, BlockDb db, Revision revision, Detail detail) throws IOException {
+        long sequence = revision.sequence();
+        return new Entry(
+                revision,
+                LocalStore.ledgerOf(db),
+                sequence >= 0 && detail.has(Detail.PLACE) ? Place.of(db.blockOf(sequence)) : null,
+                sequence >= 0 && detail.has(Detail.AUTHOR) ? Entry.Author.of(db.authorOf(sequence), replica) : null);
+    }
+
+    @Override
+    public Cut cut() {
+        return new Cut(List.of(snapshot.height()));
+    }
+
+    @Override
+    public long entries() {
+        return snapshot.sequence();
+    }
+
+    @Override
+    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+        Revision revision = snapshot.find(table, key);
+        return revision == null ? null : entry(replica, db, revision, detail);
+    }
+
+    @Override
+    public Entries scan(Scan scan) throws IOException {
+        Cursor cursor = (scan.expired() ? snapshot.withExpired() : snapshot).cursor(scan.table(), scan.range());
+        return new Entries() {
+            private boolean begun;
+
+            @Override
+            public boolean next() throws IOException {
+                boolean first = !begun;
+                begun = true;
+                return !scan.reverse() ? cursor.next() : first ? cursor.last() : cursor.previous();
+            }
+
+            @Override
+            public byte[] key() {
+                return cursor.key();
+            }
+
+            @Override
+            public long sequence() {
+                return cursor.sequence();
+            }
+
+            @Override
+            public Entry entry() throws IOException {
+                return LocalMoment.entry(replica, db, cursor.revision(), scan.detail());
+            }
+
+            @Override
+            public void close() throws IOException {
+                cursor.close();
+            }
+        };
+    }
+
+    @Override
+    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+        Hits found = snapshot.search(query, goingOn);
+        List<Matches.Hit> hits = found.hits().stream()
+                .map(hit -> new Matches.Hit(
+                        hit.key(), hit.sequence(), hit.position(), () -> entry(replica, db, snapshot.read(query.table(), hit), detail)))
+                .toList();
+        byte[] next = found.complete() || hits.isEmpty() ? null : hits.get(hits.size() - 1).position();
+        return new Matches(hits, next, found.count(), found.examined(), found.index());
+    }
+
+    @Override
+    public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
+        HistoryPage page = snapshot.history(table, key, from, countMax, bytesMax);
+        List<Entry> revisions = new ArrayList<>();
+        for (Revision revision : page.revisions()) {
+            revisions.add(entry(replica, db, revision, Detail.AUTHOR));
+        }
+        return new History(revisions, page.next());
+    }
+
+    @Override
+    public List<Table> tables(boolean sizes) throws IOException {
+        List<Table> tables = new ArrayList<>();
+        for (TableInfo table : snapshot.tables()) {
+            tables.add(new Table(table, sizes ? TableSize.of(db, table.name()) : null));
+        }
+        return tables;
+    }
+}

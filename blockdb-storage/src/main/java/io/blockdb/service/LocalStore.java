@@ -1,0 +1,180 @@
+package io.blockdb.service;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Commit;
+import io.blockdb.db.LedgerFeed;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Snapshot;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.Transaction;
+import io.blockdb.db.TransactionOutcome;
+import io.blockdb.db.Transactions;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One ledger in this process, alone or replicated. It changes threads only to wait for the cluster, a lock or the disk.
+ *
+ * <p>Threading: any thread.
+ */
+public final class LocalStore implements HostedStore {
+    private final Replica replica;
+
+    /** A store of a ledger, which stays with its owner. */
+    public LocalStore(Replica replica) {
+        this.replica = replica;
+    }
+
+    /** The id of a database's ledger in hex; empty if it does not have one yet. */
+    public static String ledgerOf(BlockDb db) {
+        LedgerId id = db.engine().ledgerId();
+        return id == null ? "" : id.toString();
+    }
+
+    @Override
+    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) {
+        return Task.start(() -> {
+            BlockDb db = replica.database();
+            replica.checkRoom();
+            return explained(replica, db, Task.start(() -> db.writeAsync(batch, answers)))
+                    .thenApply(commit -> new Written(commit, ledgerOf(db), null));
+        });
+    }
+
+    /** A write whose failure the replica has seen. */
+    static <T extends @Nullable Object> CompletableFuture<T> explained(
+            Replica replica, BlockDb db, CompletableFuture<T> write) {
+        return write.exceptionallyCompose(
+                failure -> CompletableFuture.failedFuture(replica.failed(db, Task.cause(failure))));
+    }
+
+    @Override
+    public CompletableFuture<Moment> read(At at) {
+        return Task.start(() -> replica.awaitCurrent(at.consistency(), at.maxLagMillis()))
+                .thenCompose(current -> Task.now(() -> moment(at)));
+    }
+
+    /** A moment of what the ledger has now. It does not wait for the cluster. */
+    public Moment moment(At at) throws IOException {
+        BlockDb db = replica.database();
+        Cut cut = at.cut();
+        Long micros = at.micros();
+        if (cut != null && cut.heights().size() != 1) {
+            throw new IllegalArgumentException(
+                    "'" + cut + "' is a cut of several shards, but this is one ledger; give a height");
+        }
+        try {
+            Snapshot snapshot =
+                    cut != null ? db.snapshotAt(cut.height(0)) : micros != null ? db.snapshotAtTime(micros) : db.snapshot();
+            return new LocalMoment(replica, db, snapshot.announcing(at.values()));
+        } catch (IllegalArgumentException e) {
+            throw new NoSuchMomentException(e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Tx> begin(Tx.Options options) {
+        String id = options.id();
+        CompletableFuture<Void> current = Task.start(() -> replica.awaitCurrent(options.consistency(), 0));
+        // The first id of a ledger is a write, which the thread that follows the cluster must not wait for.
+        return Task.after(current, ForkJoinPool.commonPool(), () -> {
+            BlockDb db = replica.database();
+            Transactions all = db.transactions();
+            Transaction begun = options.readOnly() ? all.beginReadOnly() : id == null ? all.begin() : all.begin(id);
+            return CompletableFuture.completedFuture(new LocalTx(replica, db, begun.author(options.author())));
+        });
+    }
+
+    @Override
+    public long expiryAfter(Duration lifetime) throws IOException {
+        return replica.database().expiryAfter(lifetime);
+    }
+
+    @Override
+    public Commit define(Operation definition, String author) throws IOException {
+        BlockDb db = replica.database();
+        if (!(definition instanceof Operation.DeleteIndex)) {
+            replica.checkRoom();
+        }
+        return Task.await(explained(replica, db, Task.now(() -> define(db, definition, author))));
+    }
+
+    private static Commit define(BlockDb db, Operation definition, String author) throws IOException {
+        if (definition instanceof Operation.CreateTable create) {
+            return db.createTable(create.table(), create.policy(), create.erasable(), author);
+        }
+        if (definition instanceof Operation.AlterTable alter) {
+            return db.alterTable(alter.table(), alter.erasable(), author);
+        }
+        if (definition instanceof Operation.CreateIndex index) {
+            return index.unique()
+                    ? db.createUniqueIndex(index.table(), index.name(), index.fields(), author)
+                    : db.createIndex(index.table(), index.name(), index.fields(), author);
+        }
+        Operation.DeleteIndex index = (Operation.DeleteIndex) definition;
+        return db.deleteIndex(index.table(), index.name(), author);
+    }
+
+    @Override
+    public List<String> ledgers() throws IOException {
+        return List.of(ledgerOf(replica.database()));
+    }
+
+    @Override
+    public int shardOf(TableName table, byte[] key) {
+        return 0;
+    }
+
+    @Override
+    public boolean waitsForMembers() {
+        return false;
+    }
+
+    @Override
+    public TableInfo table(TableName name) throws IOException {
+        return replica.database().shard().table(name);
+    }
+
+    @Override
+    public boolean knowsRequest(WriteBatch batch) throws IOException {
+        byte[] id = batch.requestId();
+        return id != null && replica.database().shard().request(batch.author(), id) >= 0;
+    }
+
+    @Override
+    public byte @Nullable [] keyAt(TableName table, int shard, long sequence) throws IOException {
+        BlockDb db = replica.database();
+        if (shard != 0 || sequence < 0 || sequence >= db.snapshot().sequence()) {
+            return null;
+        }
+        LedgerBlock block = new LedgerFeed(db.engine()).block(sequence);
+        EntryLeaf leaf = block.leaf((int) (sequence - block.header().firstSequence()));
+        return leaf.isOf(table) ? leaf.key() : null;
+    }
+
+    @Override
+    public @Nullable Ended outcome(String transaction) throws IOException {
+        BlockDb db = replica.database();
+        TransactionOutcome outcome = db.transactions().outcome(transaction);
+        return outcome == null ? null : new Ended(outcome, ledgerOf(db), Place.of(db.blockOf(outcome.sequence())));
+    }
+
+    @Override
+    public Ended abort(String transaction, String reason) throws IOException {
+        if (outcome(transaction) == null) {
+            TransactionOutcome unused = replica.database().transactions().abort(transaction, reason);
+        }
+        return Objects.requireNonNull(outcome(transaction));
+    }
+}

@@ -1,0 +1,96 @@
+package io.blockdb.service;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Condition;
+import io.blockdb.db.ErasedException;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Revision;
+import io.blockdb.db.Transaction;
+import io.blockdb.db.TransactionScan;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/** A transaction on one ledger in this process. */
+record LocalTx(Replica replica, BlockDb db, Transaction transaction) implements Tx {
+    @Override
+    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+        Revision revision = transaction.find(table, key);
+        return revision == null ? null : LocalMoment.entry(replica, db, revision, detail);
+    }
+
+    @Override
+    public Entries scan(TableName table, KeyRange range, Detail detail) throws IOException {
+        TransactionScan scan = transaction.scan(table, range);
+        return new Entries() {
+            @Override
+            public boolean next() throws IOException {
+                return scan.next();
+            }
+
+            @Override
+            public byte[] key() {
+                return scan.key();
+            }
+
+            @Override
+            public long sequence() throws IOException {
+                return scan.revision().sequence();
+            }
+
+            @Override
+            public Entry entry() throws IOException {
+                return LocalMoment.entry(replica, db, scan.revision(), detail);
+            }
+
+            @Override
+            public void close() {
+                scan.close();
+            }
+        };
+    }
+
+    @Override
+    public void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException {
+        transaction.put(table, key, value, expiresAt);
+    }
+
+    @Override
+    public void delete(TableName table, byte[] key) throws IOException {
+        transaction.delete(table, key);
+    }
+
+    @Override
+    public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) {
+        return Task.after(Task.start(() -> transaction.lockAsync(table, key)), threads, () -> {
+            try {
+                byte[] unused = transaction.getForUpdate(table, key);
+            } catch (ErasedException e) {
+                // The key is locked, and its reader decides what the erasure means.
+            }
+            return CompletableFuture.completedFuture(null);
+        });
+    }
+
+    @Override
+    public Savepoint savepoint() {
+        Transaction.Savepoint point = transaction.savepoint();
+        return () -> transaction.rollbackTo(point);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Written> commit(List<Condition.Unchanged> rights, Executor answers)
+            throws IOException {
+        replica.checkRoom();
+        return LocalStore.explained(replica, db, transaction.expect(rights).commitAsync(answers))
+                .thenApply(commit -> commit == null ? null : new Written(commit, LocalStore.ledgerOf(db), null));
+    }
+
+    @Override
+    public void rollback() {
+        transaction.rollback();
+    }
+}

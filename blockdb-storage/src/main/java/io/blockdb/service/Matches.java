@@ -1,0 +1,30 @@
+package io.blockdb.service;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A page of a search. Large values are read only when they are asked for.
+ *
+ * @param hits the entries, in order; none if they were only counted
+ * @param next where the search continues, or null if it is complete
+ * @param count the number of all entries, if they were only counted
+ * @param examined how many entries were read
+ * @param index the name of the index that was used, or null
+ */
+public record Matches(
+        List<Hit> hits,
+        byte @Nullable [] next,
+        long count,
+        long examined,
+        @Nullable String index) {
+    /**
+     * An entry that was found.
+     *
+     * @param key its key
+     * @param sequence its sequence
+     * @param position where the same query continues behind it
+     * @param entry reads it. Not for {@link Detail#KEY}
+     */
+    public record Hit(byte[] key, long sequence, byte[] position, Task<Entry> entry) {}
+}

@@ -1,0 +1,64 @@
+package io.blockdb.service;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Query;
+import io.blockdb.db.Snapshot;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TableSize;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The database at one moment. Later writes do not show. It holds nothing open.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public interface Moment {
+    /** The newest visible block of each ledger. */
+    Cut cut() throws IOException;
+
+    /** The number of visible entries in all ledgers. */
+    long entries() throws IOException;
+
+    /** The newest entry of a key, or null if the key is absent. A key whose value was erased is not absent. */
+    @Nullable
+    Entry get(TableName table, byte[] key, Detail detail) throws IOException;
+
+    /** The present keys of a range. The caller closes the result. */
+    Entries scan(Scan scan) throws IOException;
+
+    /**
+     * Searches by content, and returns one page.
+     *
+     * @param goingOn called regularly; an exception that it throws ends the search
+     * @throws IllegalArgumentException if the query continues at the position of another one
+     */
+    Matches find(Query query, Detail detail, Runnable goingOn) throws IOException;
+
+    /** As {@link Snapshot#history(TableName, byte[], long, int, long)}, with blocks and authors. */
+    History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException;
+
+    /**
+     * The tables, sorted by name.
+     *
+     * @param sizes whether to say how large each is now
+     */
+    List<Table> tables(boolean sizes) throws IOException;
+
+    /**
+     * A part of the history of a key.
+     *
+     * @param revisions oldest first
+     * @param next sequence of the next revision after these, or -1 if there is none
+     */
+    record History(List<Entry> revisions, long next) {}
+
+    /**
+     * A table.
+     *
+     * @param info its properties
+     * @param size null if it was not asked for, or if the caller may not know it
+     */
+    record Table(TableInfo info, @Nullable TableSize size) {}
+}

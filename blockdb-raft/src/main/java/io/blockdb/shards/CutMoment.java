@@ -110,6 +110,11 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
             }
 
             @Override
+            public long expiresAt() {
+                return Objects.requireNonNull(row).expiresAt();
+            }
+
+            @Override
             public Entry entry() throws IOException {
                 return CutMoment.this.entry(scan.table(), Objects.requireNonNull(row), null, scan.detail());
             }

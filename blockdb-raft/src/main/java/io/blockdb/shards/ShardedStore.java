@@ -150,6 +150,16 @@ public final class ShardedStore implements HostedStore {
     }
 
     @Override
+    public boolean hasUniqueIndex(TableName table) {
+        return false;
+    }
+
+    @Override
+    public long lockWaits() throws IOException {
+        return new LocalStore(first()).lockWaits();
+    }
+
+    @Override
     public boolean knowsRequest(WriteBatch batch) throws IOException {
         Shards all = shards.run();
         byte[] id = batch.requestId();

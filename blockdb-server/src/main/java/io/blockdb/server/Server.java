@@ -98,6 +98,7 @@ public final class Server implements AutoCloseable {
                 certificates,
                 serving.node(),
                 serving.gate(),
+                serving.memory(),
                 serving.metrics(),
                 Version.number(),
                 new ClusterJoin(this, config, files)::start);
@@ -142,7 +143,7 @@ public final class Server implements AutoCloseable {
                 node().awaitOpen();
             }
             if (redis != null) {
-                redis.serve(serving.node(), serving.gate(), serving.metrics());
+                redis.serve(serving.node(), serving.gate(), serving.memory(), serving.metrics());
             }
         } catch (IOException | RuntimeException e) {
             IOException fatal = new IOException(

@@ -34,7 +34,7 @@ class ArchitectureTest {
 
     /** The packages in order. Each may use those after it. The first is the root package. */
     private static final List<String> FROM_THE_TOP =
-            List.of("", ".redis", ".http", ".feed", ".metrics", ".security", ".node", ".security.tls", ".config");
+            List.of("", ".redis", ".http", ".net", ".feed", ".metrics", ".security", ".node", ".security.tls", ".config");
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
@@ -50,7 +50,9 @@ class ArchitectureTest {
                             "com.fasterxml.jackson.core..",
                             "io.blockdb.ledger",
                             "io.blockdb.locks"),
-            ".redis", List.of("org.eclipse.jetty..", "io.blockdb.ledger", "io.blockdb.locks"),
+            ".redis", List.of("org.eclipse.jetty.."),
+            ".net",
+            List.of("org.eclipse.jetty.."),
             ".feed",
                     List.of(
                             "com.fasterxml.jackson.core..",
@@ -114,6 +116,22 @@ class ArchitectureTest {
                 type -> type.getBaseComponentType().isPrimitive()
                         || in.test(type.getBaseComponentType())
                         || type.getFullName().equals("io.blockdb.ledger.DiskFullException"));
+    }
+
+    @Test
+    void redisReachesTheDataOnlyThroughTheGuard() {
+        noClasses()
+                .that()
+                .resideInAPackage(ROOT + ".redis")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(".*\\.(BlockDb|Principals|NodeShards|LocalStore)|" + ROOT + "\\.http\\..*")
+                .orShould()
+                .callMethodWhere(DescribedPredicate.describe(
+                        "passes the guard",
+                        call -> (call.getTargetOwner().getSimpleName() + "." + call.getName())
+                                .matches("Node\\.(database|store|ledger|shards)|Caller\\.(may|require).*")))
+                .check(CLASSES);
     }
 
     @Test

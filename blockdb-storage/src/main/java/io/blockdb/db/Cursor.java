@@ -345,6 +345,11 @@ public final class Cursor implements Closeable {
         return sequence;
     }
 
+    /** As {@link Revision#expiresAt}, without reading the value. Requires {@link #valid}. */
+    public long expiresAt() {
+        return current().expiresAt();
+    }
+
     /**
      * The value. Requires {@link #valid}.
      *

@@ -18,6 +18,11 @@ public interface Entries extends Closeable {
     /** Sequence of the key's newest entry; -1 if a transaction has yet to commit it. */
     long sequence() throws IOException;
 
+    /** When the key expires, as {@link io.blockdb.db.Revision#expiresAt}. */
+    default long expiresAt() throws IOException {
+        return entry().revision().expiresAt();
+    }
+
     /** The key's newest entry. Not for {@link Detail#KEY}. */
     Entry entry() throws IOException;
 }

@@ -67,6 +67,11 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
             }
 
             @Override
+            public long expiresAt() {
+                return cursor.expiresAt();
+            }
+
+            @Override
             public Entry entry() throws IOException {
                 return LocalMoment.entry(replica, db, cursor.revision(), scan.detail());
             }

@@ -147,6 +147,16 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
+    public boolean hasUniqueIndex(TableName table) throws IOException {
+        return replica.database().indexes().stream().anyMatch(index -> index.unique() && index.table().equals(table));
+    }
+
+    @Override
+    public long lockWaits() throws IOException {
+        return replica.database().transactions().counts().lockWaits();
+    }
+
+    @Override
     public boolean knowsRequest(WriteBatch batch) throws IOException {
         byte[] id = batch.requestId();
         return id != null && replica.database().shard().request(batch.author(), id) >= 0;

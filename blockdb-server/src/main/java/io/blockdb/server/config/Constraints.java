@@ -33,14 +33,6 @@ final class Constraints {
                 && !values.get(ClusterSettings.JOIN).isEmpty()) {
             add(values, complaints, ClusterSettings.JOIN, "cannot be set together with cluster.peers");
         }
-        if (values.get(ClusterSettings.SHARDS) > 1
-                && RedisSettings.config(values).enabled()) {
-            add(
-                    values,
-                    complaints,
-                    RedisSettings.PORT,
-                    "needs cluster.shards = 1: the Redis protocol serves one ledger");
-        }
         raftPort(values, complaints);
         memberCertificate(values, complaints);
     }

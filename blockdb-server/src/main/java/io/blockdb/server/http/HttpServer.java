@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.net.Answers;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;

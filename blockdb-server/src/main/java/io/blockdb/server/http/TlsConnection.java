@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.net.TlsContext;
 import io.blockdb.server.security.tls.Certificates;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.SecureRequestCustomizer;

@@ -2,6 +2,8 @@ package io.blockdb.server.redis;
 
 import io.blockdb.base.TableName;
 import java.io.IOException;
+import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * A command with its arguments, to be run on a table.
@@ -9,41 +11,36 @@ import java.io.IOException;
  * <p>Threading: immutable.
  */
 record Call(Command command, Request request, TableName table) {
-    /** Receives the keys of a call. */
-    interface KeyVisitor {
-        void visit(byte[] key);
-    }
-
     /** Runs a command that reads or changes keys. */
     void run(Keyspace keys, Reply reply) throws IOException {
-        Command.Data data = command.data();
-        if (data == null) {
-            throw new IllegalStateException(command.name() + " has nothing to do with keys");
-        }
-        data.run(keys, request, reply);
+        keys.use(table);
+        Objects.requireNonNull(command.data()).run(keys, request, reply);
+    }
+
+    boolean is(String name) {
+        return command.name().equals(name);
     }
 
     boolean writes() {
         return command.kind() == Command.Kind.WRITE;
     }
 
-    /** Visits the keys of the call, in the order of its words. */
-    void keys(KeyVisitor visitor) {
-        int last = command.lastKey() < 0 ? request.size() + command.lastKey() : command.lastKey();
-        for (int i = command.firstKey(); i > 0 && i <= last; i += command.step()) {
-            visitor.visit(request.at(i));
+    /** The table that it writes to. */
+    TableName target() {
+        return is("copy") ? KeyCommands.target(request, table) : table;
+    }
+
+    /** Visits the keys that it may write, in the order of its words. */
+    void written(Consumer<Key> visitor) {
+        TableName target = target();
+        int last = command.lastKey() < 0 ? request.size() - 1 : command.lastKey();
+        for (int i = is("copy") ? last : 1; writes() && i <= last; i += command.step()) {
+            visitor.accept(Key.of(target, request.at(i)));
         }
     }
 
     /** Whether the call only puts keys and need not read anything before. */
     boolean isBlind() {
-        if (!writes()) {
-            return false;
-        }
-        String name = command.name();
-        return name.equals("mset")
-                || name.equals("setex")
-                || name.equals("psetex")
-                || (name.equals("set") && SetOptions.isBlind(request));
+        return writes() && (is("set") ? SetOptions.isBlind(request) : is("mset") || is("setex") || is("psetex"));
     }
 }

@@ -1,11 +1,15 @@
 package io.blockdb.server.redis;
 
-import java.nio.charset.StandardCharsets;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.blockdb.base.TableName;
+import io.blockdb.service.Deadline;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Passes messages on to the clients that have subscribed to their channel. Messages are not stored. Names of channels
@@ -14,94 +18,77 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 final class Channels {
-    private final Map<String, Set<Listener>> channels = new ConcurrentHashMap<>();
-    private final Map<String, Set<Listener>> patterns = new ConcurrentHashMap<>();
+    /** All databases have the same channels. The rights for this table are those for messages. */
+    static final TableName TABLE = RedisTables.of(0);
 
-    /** Receives messages. Must not block. */
-    interface Listener {
-        /** @param message writes the message */
-        void receive(Consumer<Reply> message, int length);
-    }
+    /** So many steps of matching take about a millisecond. */
+    private static final long QUICK_STEPS = 500_000;
 
-    void subscribe(String channel, Listener listener) {
-        add(channels, channel, listener);
-    }
+    private final Map<String, Set<Subscriber>> channels = new ConcurrentHashMap<>();
+    private final Set<Subscriber> withPatterns = ConcurrentHashMap.newKeySet();
+    private final AtomicLong patterns = new AtomicLong();
 
-    void unsubscribe(String channel, Listener listener) {
-        remove(channels, channel, listener);
-    }
-
-    void subscribePattern(String pattern, Listener listener) {
-        add(patterns, pattern, listener);
-    }
-
-    void unsubscribePattern(String pattern, Listener listener) {
-        remove(patterns, pattern, listener);
-    }
-
-    private static void add(Map<String, Set<Listener>> map, String name, Listener listener) {
-        map.compute(name, (key, known) -> {
-            Set<Listener> listeners = known == null ? ConcurrentHashMap.newKeySet() : known;
-            listeners.add(listener);
-            return listeners;
+    void add(String channel, Subscriber subscriber) {
+        channels.compute(channel, (key, known) -> {
+            Set<Subscriber> subscribers = known == null ? ConcurrentHashMap.newKeySet(1) : known;
+            subscribers.add(subscriber);
+            return subscribers;
         });
     }
 
-    private static void remove(Map<String, Set<Listener>> map, String name, Listener listener) {
-        map.computeIfPresent(name, (key, listeners) -> {
-            listeners.remove(listener);
-            return listeners.isEmpty() ? null : listeners;
+    void remove(String channel, Subscriber subscriber) {
+        channels.computeIfPresent(channel, (key, subscribers) -> {
+            subscribers.remove(subscriber);
+            return subscribers.isEmpty() ? null : subscribers;
         });
     }
 
-    /** Sends a message. Returns how many times it was sent. */
-    int publish(byte[] channel, byte[] message) {
-        int length = channel.length + message.length;
-        return each(channel, (pattern, listener) -> {
-            if (pattern == null) {
-                listener.receive(
-                        reply -> reply.push(3).bulk("message").bulk(channel).bulk(message), length);
-            } else {
-                listener.receive(
-                        reply -> reply.push(4)
-                                .bulk("pmessage")
-                                .bulk(pattern)
-                                .bulk(channel)
-                                .bulk(message),
-                        length + pattern.length);
-            }
-        });
-    }
-
-    /** How many times a message to a channel would be sent now. */
-    int receivers(byte[] channel) {
-        return each(channel, (pattern, listener) -> {});
-    }
-
-    private interface Receiver {
-        void take(byte @Nullable [] pattern, Listener listener);
-    }
-
-    /** Visits the listeners of a channel, and those of each pattern that it matches. Returns how many there are. */
-    private int each(byte[] channel, Receiver receiver) {
-        int count = 0;
-        for (Listener listener : channels.getOrDefault(latin(channel), Set.of())) {
-            receiver.take(null, listener);
-            count++;
+    /** Called when a subscriber has one pattern more or less. */
+    void patternsChanged(Subscriber subscriber, int difference) {
+        patterns.addAndGet(difference);
+        if (subscriber.patterns().isEmpty()) {
+            withPatterns.remove(subscriber);
+        } else {
+            withPatterns.add(subscriber);
         }
-        for (Map.Entry<String, Set<Listener>> each : patterns.entrySet()) {
-            byte[] pattern = each.getKey().getBytes(StandardCharsets.ISO_8859_1);
-            if (new Glob(pattern).matches(channel)) {
-                for (Listener listener : each.getValue()) {
-                    receiver.take(pattern, listener);
-                    count++;
-                }
+    }
+
+    /** The channels that have subscribers. */
+    Set<String> names() {
+        return channels.keySet();
+    }
+
+    Set<Subscriber> subscribers(String channel) {
+        return channels.getOrDefault(channel, Set.of());
+    }
+
+    /** The number of different patterns. */
+    long countPatterns() {
+        return withPatterns.stream()
+                .flatMap(subscriber -> subscriber.patterns().stream())
+                .distinct()
+                .count();
+    }
+
+    /** Whether a message to a channel is certain to be matched with all patterns at once. */
+    boolean isQuick(byte[] channel) {
+        return patterns.get() <= QUICK_STEPS / ((channel.length + 2L) * (channel.length + 2L));
+    }
+
+    /** Sends a message, and returns how many times it was sent. After the deadline, it is sent to nobody. */
+    int publish(byte[] channel, byte[] text, Deadline deadline) {
+        List<Runnable> deliveries = new ArrayList<>();
+        String name = new String(channel, ISO_8859_1);
+        for (Subscriber subscriber : subscribers(name)) {
+            deliveries.add(() -> subscriber.receive(new Subscriber.Message(null, name, text)));
+        }
+        for (Subscriber subscriber : withPatterns) {
+            deadline.run();
+            for (String pattern : subscriber.matching(channel)) {
+                deliveries.add(() -> subscriber.receive(new Subscriber.Message(pattern, name, text)));
             }
         }
-        return count;
-    }
-
-    static String latin(byte[] name) {
-        return new String(name, StandardCharsets.ISO_8859_1);
+        deliveries.forEach(Runnable::run);
+        return deliveries.size();
     }
 }

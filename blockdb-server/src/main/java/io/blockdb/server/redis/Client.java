@@ -1,62 +1,82 @@
 package io.blockdb.server.redis;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.blockdb.access.TokenText;
+import io.blockdb.db.Clocks;
 import io.blockdb.server.security.Caller;
-import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.Guard;
+import io.blockdb.server.security.GuardedStore;
 import io.blockdb.server.security.LockedOutException;
 import io.blockdb.server.security.RequestFacts;
 import io.blockdb.server.security.UnauthorizedException;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Who a client is: its address, its name, its rights, and what it has subscribed to.
+ * Who a client is: its address, its names and its way to the data.
  *
  * <p>Threading: as {@link Session}.
  */
 final class Client {
+    private static final Logger LOG = LoggerFactory.getLogger(Client.class);
+
     private static final int WRONG = 401;
     private static final int FORBIDDEN = 403;
     private static final int LOCKED = 429;
+    private static final String NO_LOGIN = "NOAUTH Authentication required.";
 
+    private final Services services;
     private final Gate gate;
     private final long id;
     private final String address;
     private final String source;
     private final long connectedMillis = System.currentTimeMillis();
+    private final Map<String, String> labels = new HashMap<>(0);
+    private final MemoryBudget.Account memory;
+    private Login login;
 
-    private Caller caller;
-    private @Nullable RequestFacts login;
-    private String name = "";
-    private String library = "";
-    private String libraryVersion = "";
-    private final Set<String> channels = new HashSet<>(0);
-    private final Set<String> patterns = new HashSet<>(0);
+    /**
+     * @param credentials equal for clients that have the same rights now and later
+     * @param end when the credentials expire, in milliseconds since the Unix epoch
+     */
+    private record Login(Guard guard, GuardedStore store, String credentials, long end) {}
 
     /**
      * @param address address and port of the client
      * @param source only its address
      */
-    Client(Gate gate, long id, String address, String source) {
-        this.gate = gate;
+    Client(Services services, long id, String address, String source) {
+        this.services = services;
+        this.gate = services.gate();
         this.id = id;
         this.address = address;
         this.source = source;
-        this.caller = stranger();
+        this.memory = services.memory().forState();
+        this.login = stranger();
     }
 
     /** Somebody who has not authenticated. Without authentication, that is anybody. */
-    private Caller stranger() {
+    private Login stranger() {
+        RequestFacts facts = facts("CONNECT", null);
+        Caller caller;
         try {
-            return gate.admit(facts("CONNECT", null), true);
+            caller = gate.admit(facts, true);
         } catch (UnauthorizedException | IOException e) {
-            return Caller.NOBODY;
+            caller = Caller.NOBODY;
         }
+        Guard guard = gate.guard(facts, caller, services.workers());
+        return new Login(guard, guard.store(), "", Long.MAX_VALUE);
     }
 
     private RequestFacts facts(String command, @Nullable String authorization) {
@@ -75,13 +95,29 @@ final class Client {
         return connectedMillis;
     }
 
-    Caller caller() {
-        return caller;
+    Guard guard() {
+        return login.guard();
+    }
+
+    GuardedStore store() {
+        return login.store();
+    }
+
+    /** A secret text that is equal for clients that have authenticated in the same way. */
+    String credentials() {
+        return login.credentials();
     }
 
     /** Whether the client may do more than authenticate. */
     boolean isAdmitted() {
-        return caller != Caller.NOBODY;
+        return guard().caller() != Caller.NOBODY;
+    }
+
+    /** Fails unless {@link #isAdmitted}. */
+    void requireLogin() {
+        if (!isAdmitted()) {
+            throw new StoreException(ErrorCode.UNAUTHORIZED, "authentication is required");
+        }
     }
 
     /**
@@ -105,12 +141,12 @@ final class Client {
         String name = user == null ? "default" : user;
         String authorization = token
                 ? "Bearer " + password
-                : "Basic "
-                        + Base64.getEncoder().encodeToString((name + ":" + password).getBytes(StandardCharsets.UTF_8));
+                : "Basic " + Base64.getEncoder().encodeToString((name + ":" + password).getBytes(UTF_8));
         RequestFacts facts = facts("AUTH", authorization);
         try {
-            caller = gate.admit(facts, false);
-            login = facts;
+            Caller caller = gate.admit(facts, false);
+            Guard guard = gate.guard(facts, caller, services.workers());
+            login = new Login(guard, guard.store(), caller.id() + " " + authorization, gate.tokenEndMillis(caller));
             gate.trail().done(facts, caller.id(), "logged in");
         } catch (UnauthorizedException e) {
             gate.trail().refused(facts, WRONG, e.principal(), String.valueOf(e.getMessage()));
@@ -125,90 +161,86 @@ final class Client {
         return new CommandException("WRONGPASS invalid username-password pair or user is disabled.");
     }
 
-    /** Checks that the client still has its rights, which may have been withdrawn since its last command. */
-    void renew() throws IOException {
-        RequestFacts facts = login;
-        if (facts != null) {
-            Caller now = gate.again(facts, caller);
-            if (now == null) {
-                login = null;
-                caller = stranger();
-            } else {
-                caller = now;
+    /** Makes the client a stranger if its credentials have ended. */
+    void renew() {
+        try {
+            if (login.end() != Long.MAX_VALUE && login.end() <= Clocks.calendar().millis()) {
+                loggedOut("the token has expired");
             }
+            Caller unused = guard().now();
+        } catch (UnauthorizedException e) {
+            loggedOut(String.valueOf(e.getMessage()));
+        } catch (IOException | IllegalStateException e) {
+            LOG.debug("The rights of a client cannot be read now. Its commands will say so", e);
         }
     }
 
-    /** Fails if the client has no right to the table that a command reads or writes. */
-    void require(Call call) {
-        try {
-            if (call.writes()) {
-                caller.requireWrite(call.table());
-            }
-            if (!call.writes() || !call.isBlind()) {
-                caller.requireRead(call.table());
-            }
-        } catch (ForbiddenException e) {
-            throw refuse(call.command().name(), e);
-        }
+    private void loggedOut(String why) {
+        gate.trail().refused(facts("AUTH", null), WRONG, guard().caller().id(), why);
+        login = stranger();
     }
 
     /** Records what an administrator has done. */
     void done(String command, String what) {
-        gate.trail().done(facts(command, null), caller.id(), what);
+        gate.trail().done(facts(command, null), guard().caller().id(), what);
     }
 
-    /** Records a refusal, and returns its reply. */
-    CommandException refuse(String command, ForbiddenException refusal) {
-        String why = String.valueOf(refusal.getMessage());
-        gate.trail().refused(facts(command, null), FORBIDDEN, caller.id(), why);
-        return new CommandException(caller.principal() == null ? "NOAUTH Authentication required." : "NOPERM " + why);
-    }
-
-    /** Forgets name and password. */
-    void logout() {
-        login = null;
-        caller = stranger();
-        name = "";
-    }
-
-    String name() {
-        return name;
-    }
-
-    void name(String chosen) {
-        for (int i = 0; i < chosen.length(); i++) {
-            if (chosen.charAt(i) < '!' || chosen.charAt(i) > '~') {
-                throw new CommandException("ERR Client names cannot contain spaces, newlines or special characters.");
-            }
+    /**
+     * The error reply for a failure. Its code is the one for which clients of Redis wait or connect again. A missing right
+     * goes into the audit trail.
+     */
+    String explain(String command, Throwable thrown) {
+        Throwable failure = Task.cause(thrown);
+        String message = String.valueOf(failure.getMessage());
+        if (failure instanceof CommandException) {
+            return message;
         }
-        this.name = chosen;
+        return switch (ErrorCode.of(failure)) {
+            case UNAUTHORIZED -> refused(command, WRONG, message, NO_LOGIN);
+            case FORBIDDEN ->
+                refused(command, FORBIDDEN, message, guard().caller().principal() == null ? NO_LOGIN : "NOPERM " + message);
+            case UNAVAILABLE -> "LOADING " + message;
+            case NO_LEADER -> "CLUSTERDOWN " + message;
+            case READ_ONLY -> "READONLY " + message;
+            case DISK_FULL -> "MISCONF " + message;
+            case DEADLINE -> "ERR " + message + ", for example with SCAN (server.request_timeout)";
+            case OUTCOME_UNKNOWN -> "ERR the outcome is unknown, the write may or may not have happened: " + message;
+            case INVALID, NOT_FOUND, DUPLICATE_KEY, CONFLICT, DEADLOCK, LOCKED, ERASED, TOO_LARGE, BUSY, DAMAGED ->
+                "ERR " + message;
+            case INTERNAL -> {
+                if (failure instanceof IOException) {
+                    yield "ERR " + message;
+                }
+                LOG.error("A command failed", failure);
+                yield "ERR internal error, see the server's log";
+            }
+        };
     }
 
-    void library(String named, String version) {
-        this.library = named;
-        this.libraryVersion = version;
+    private String refused(String command, int status, String why, String reply) {
+        gate.trail().refused(facts(command, null), status, guard().caller().id(), why);
+        return reply;
     }
 
-    String library() {
-        return library;
+    /** Forgets the login and the labels. */
+    void logout() {
+        login = stranger();
+        labels.clear();
+        memory.close();
     }
 
-    String libraryVersion() {
-        return libraryVersion;
+    /** What the client has said about itself: {@code name}, {@code lib-name} or {@code lib-ver}. Empty if nothing. */
+    String label(String kind) {
+        return labels.getOrDefault(kind, "");
     }
 
-    /** The channels that it listens to. */
-    Set<String> channels() {
-        return channels;
-    }
-
-    /** The patterns of channels that it listens to. */
-    Set<String> patterns() {
-        return patterns;
-    }
-
-    int subscriptions() {
-        return channels.size() + patterns.size();
+    void label(String kind, String text) {
+        if (!text.chars().allMatch(c -> c >= '!' && c <= '~')) {
+            throw new CommandException("ERR " + (kind.equals("name") ? "Client names" : kind)
+                    + " cannot contain spaces, newlines or special characters.");
+        }
+        memory.take(text.length(), "this name");
+        memory.give(label(kind).length());
+        labels.put(kind, text);
     }
 }

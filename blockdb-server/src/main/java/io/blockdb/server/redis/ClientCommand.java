@@ -1,5 +1,7 @@
 package io.blockdb.server.redis;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import java.util.Locale;
 
 /** The command {@code CLIENT}, with its subcommands. */
@@ -8,23 +10,22 @@ final class ClientCommand {
 
     static void run(Session session, Request request, Reply reply) {
         Client client = session.client();
-        String subcommand = request.latin(1).toLowerCase(Locale.ROOT);
+        String subcommand = request.shown(1).toLowerCase(Locale.ROOT);
         int size = request.size();
         if (subcommand.equals("setname") && size == 3) {
-            client.name(request.latin(2));
+            client.label("name", request.latin(2));
             reply.ok();
         } else if (subcommand.equals("getname") && size == 2) {
-            if (client.name().isEmpty()) {
-                reply.none();
-            } else {
-                reply.bulk(client.name());
-            }
+            reply.value(client.label("name").isEmpty() ? null : client.label("name").getBytes(US_ASCII));
         } else if (subcommand.equals("id") && size == 2) {
             reply.integer(client.id());
         } else if ((subcommand.equals("info") || subcommand.equals("list")) && size == 2) {
             reply.text(description(session, reply) + "\n");
         } else if (subcommand.equals("setinfo") && size == 4) {
-            setInfo(client, request);
+            if (!request.is(2, "LIB-NAME") && !request.is(2, "LIB-VER")) {
+                throw new CommandException("ERR Unrecognized option '" + request.shown(2) + "'");
+            }
+            client.label(request.latin(2).toLowerCase(Locale.ROOT), request.latin(3));
             reply.ok();
         } else if ((subcommand.equals("no-evict") || subcommand.equals("no-touch")) && size == 3) {
             // There is no cache from which keys are evicted.
@@ -36,25 +37,9 @@ final class ClientCommand {
 
     /** The refusal of an unknown subcommand. */
     static CommandException unknown(Request request) {
-        String word = request.text(1);
         return new CommandException("ERR unknown subcommand or wrong number of arguments for '"
-                + (word.length() > 128 ? word.substring(0, 128) : word) + "'. Try "
+                + request.shown(1) + "'. Try "
                 + request.name().toUpperCase(Locale.ROOT) + " HELP.");
-    }
-
-    private static void setInfo(Client client, Request request) {
-        String value = request.latin(3);
-        if (!value.chars().allMatch(c -> c >= '!' && c <= '~')) {
-            throw new CommandException("ERR " + request.latin(2).toLowerCase(Locale.ROOT)
-                    + " cannot contain spaces, newlines or special characters.");
-        }
-        if (request.is(2, "LIB-NAME")) {
-            client.library(value, client.libraryVersion());
-        } else if (request.is(2, "LIB-VER")) {
-            client.library(client.library(), value);
-        } else {
-            throw new CommandException("ERR Unrecognized option '" + request.text(2) + "'");
-        }
     }
 
     /** The caller's own connection only, because the addresses of others are nobody's business. */
@@ -65,13 +50,13 @@ final class ClientCommand {
                 "id=%d addr=%s name=%s age=%d db=%d sub=%d psub=%d resp=%d lib-name=%s lib-ver=%s",
                 client.id(),
                 client.address(),
-                client.name(),
+                client.label("name"),
                 (System.currentTimeMillis() - client.connectedMillis()) / 1_000,
                 session.database(),
-                client.channels().size(),
-                client.patterns().size(),
+                session.subscriber().channels().size(),
+                session.subscriber().patterns().size(),
                 reply.protocol(),
-                client.library(),
-                client.libraryVersion());
+                client.label("lib-name"),
+                client.label("lib-ver"));
     }
 }

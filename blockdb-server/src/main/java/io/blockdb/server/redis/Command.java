@@ -28,7 +28,7 @@ record Command(
         String summary) {
     /** What a command needs. */
     enum Kind {
-        /** Reads a few keys. */
+        /** Reads the keys that it names. */
         READ,
         /** Reads many keys, so it has a thread of its own. */
         SCAN,
@@ -40,7 +40,10 @@ record Command(
         SLOW
     }
 
-    /** What a command does with keys. It may be run again after a conflict, so it must do nothing else. */
+    /**
+     * What a command does with keys. It may be run again after a conflict, so it must do nothing else. It throws a {@link
+     * CommandException} only before its first change, because the other commands of a transaction go on.
+     */
     interface Data {
         void run(Keyspace keys, Request request, Reply reply) throws IOException;
     }
@@ -50,16 +53,18 @@ record Command(
         void run(Session session, Request request, Reply reply) throws IOException;
     }
 
-    static Command read(String name, int arity, int firstKey, int lastKey, Data data, String summary) {
-        return new Command(name, arity, Kind.READ, firstKey, lastKey, 1, data, null, summary);
+    /** A command that reads the key in its second word. */
+    static Command read(String name, int arity, Data data, String summary) {
+        return new Command(name, arity, Kind.READ, 1, 1, 1, data, null, summary);
     }
 
     static Command scan(String name, int arity, Data data, String summary) {
         return new Command(name, arity, Kind.SCAN, 0, 0, 0, data, null, summary);
     }
 
-    static Command write(String name, int arity, int firstKey, int lastKey, int step, Data data, String summary) {
-        return new Command(name, arity, Kind.WRITE, firstKey, lastKey, step, data, null, summary);
+    /** A command that changes the key in its second word. */
+    static Command write(String name, int arity, Data data, String summary) {
+        return new Command(name, arity, Kind.WRITE, 1, 1, 1, data, null, summary);
     }
 
     static Command control(String name, int arity, Control control, String summary) {
@@ -70,9 +75,14 @@ record Command(
         return new Command(name, arity, Kind.SLOW, 0, 0, 0, null, control, summary);
     }
 
-    /** The same command with another way to run it, together with others that read and change keys. */
-    Command as(Data other) {
-        return new Command(name, arity, kind, 0, 0, 0, other, null, summary);
+    /** The same command with keys from its second word to another one. */
+    Command keysTo(int last, int distance) {
+        return new Command(name, arity, kind, 1, last, distance, data, control, summary);
+    }
+
+    /** The same command for a part of its work. */
+    Command doing(Data other) {
+        return new Command(name, arity, kind, firstKey, lastKey, step, other, null, summary);
     }
 
     /** Whether it reads or changes keys. */
@@ -80,11 +90,9 @@ record Command(
         return data != null;
     }
 
-    /** Fails if a request has the wrong number of words. */
-    void check(Request request) {
-        if (arity >= 0 ? request.size() != arity : request.size() < -arity) {
-            throw wrongNumber(name);
-        }
+    /** Whether a request has the right number of words. */
+    boolean fits(Request request) {
+        return arity >= 0 ? request.size() == arity : request.size() >= -arity;
     }
 
     static CommandException wrongNumber(String name) {

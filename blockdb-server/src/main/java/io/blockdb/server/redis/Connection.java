@@ -1,15 +1,15 @@
 package io.blockdb.server.redis;
 
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import org.eclipse.jetty.io.AbstractConnection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.util.BufferUtil;
@@ -20,24 +20,22 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The connection of one client. Reads commands, has them run in order, and sends the replies. While replies wait for the
- * client, nothing more is read from it.
+ * client, no command is run. Its input is still read, because many clients send a whole pipeline before they read.
  *
  * <p>Threading: everything happens in {@link Turns}, mostly on the thread that noticed the input.
  */
-final class Connection extends AbstractConnection.NonBlocking implements Channels.Listener {
+final class Connection extends AbstractConnection.NonBlocking {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
     private static final int READ_AT_ONCE = 64 << 10;
 
     /** Replies are sent when they have this size, even if there are more commands. */
     private static final int SENT_AT = 64 << 10;
 
+    /** They are also sent when their commands take this much memory. */
+    private static final int COMMANDS_MAX = 4 << 20;
+
     /** Commands up to this many bytes are not counted: the number of connections limits them. */
-    private static final int SMALL = 64 << 10;
-
-    /** Bytes of messages that may wait for one client. */
-    private static final int MESSAGES_MAX = 8 << 20;
-
-    private static final int MESSAGE_OVERHEAD = 64;
+    private static final int SMALL = 4 << 10;
 
     private static final ThreadLocal<byte[]> INPUT = ThreadLocal.withInitial(() -> new byte[READ_AT_ONCE]);
 
@@ -48,11 +46,15 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
     private final Client client;
     private final Session session;
 
-    private final Deque<Message> messages = new ArrayDeque<>(0);
-    /** Bytes of messages that are not sent yet. */
-    private final AtomicLong messageBytes = new AtomicLong();
-    /** The part of them that is in the reply. */
-    private long messageBytesWritten;
+    private final MemoryBudget.Account input;
+
+    /** What was read while replies waited. */
+    private final Deque<byte[]> backlog = new ArrayDeque<>(0);
+
+    private long backlogBytes;
+
+    /** Memory of the commands since the replies were sent last. */
+    private long commandBytes;
 
     /** Whether a command is being run that has not ended. */
     private boolean busy;
@@ -68,10 +70,7 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
     /** Whether the connection is closed. */
     private boolean gone;
 
-    private long inputCounted;
     private Duration patience = Duration.ZERO;
-
-    private record Message(Consumer<Reply> text, int length) {}
 
     /**
      * @param gathering commits plain writes
@@ -83,7 +82,8 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
         this.turns = new Turns(answers, this::close);
         this.client = client;
         this.reader = new RequestReader(services.limits().bodySize());
-        this.reply = new Reply(services.memory());
+        this.reply = new Reply(services.memory().forRequest());
+        this.input = services.memory().forRequest();
         this.session = new Session(services, client, reply, turns, gathering, this);
     }
 
@@ -112,7 +112,6 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
     private void forget() {
         gone = true;
         ending = true;
-        session.unsubscribe();
         if (!busy) {
             release();
         }
@@ -121,11 +120,15 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
     /** Gives back the memory of a connection that is gone. A command that is still being run uses it until it ends. */
     private void release() {
         reply.clear();
-        services.memory().give(inputCounted + messageBytesWritten);
-        messages.forEach(message -> services.memory().give(message.length()));
-        messages.clear();
-        inputCounted = 0;
-        messageBytesWritten = 0;
+        session.reset();
+        dropInput();
+    }
+
+    private void dropInput() {
+        reader.clear();
+        backlog.clear();
+        backlogBytes = 0;
+        input.close();
     }
 
     /** Ends the connection once the replies are sent. */
@@ -137,10 +140,25 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
     void endSoon() {
         turns.execute(() -> {
             ending = true;
-            if (!busy && !writing) {
-                send();
-            }
+            sendIfIdle();
         });
+    }
+
+    /** Sends the messages that have arrived, from any thread. */
+    void sendSoon() {
+        turns.execute(this::sendIfIdle);
+    }
+
+    private void sendIfIdle() {
+        if (!busy && !writing && !gone) {
+            send();
+        }
+    }
+
+    /** Closes the connection at once, from any thread. */
+    void drop(String why) {
+        LOG.warn("Connection of {} closed: {}", client.address(), why);
+        close();
     }
 
     /** Waits for the next command. */
@@ -171,27 +189,52 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
 
     private void read() {
         waiting = false;
-        if (writing || busy) {
+        if (busy || (writing && !readsAhead())) {
             return; // The end of the write or of the command asks for input again.
         }
-        byte[] input = INPUT.get();
-        ByteBuffer empty = ByteBuffer.wrap(input);
+        byte[] received = INPUT.get();
+        ByteBuffer empty = ByteBuffer.wrap(received);
         BufferUtil.clear(empty);
+        int count;
         try {
-            int count = getEndPoint().fill(empty);
-            if (count < 0) {
-                close();
-                return;
-            }
-            session.received();
-            client.renew();
-            reader.limitToEarly(!client.isAdmitted());
-            reader.add(input, count);
+            count = getEndPoint().fill(empty);
         } catch (IOException e) {
             close();
             return;
         }
-        work();
+        if (count >= 0 && writing) {
+            backlog.add(Arrays.copyOf(received, count));
+            backlogBytes += count + Request.WORD_OVERHEAD;
+            count();
+            listen();
+        } else if (count >= 0) {
+            session.received();
+            reader.add(received, count);
+            work();
+        } else if (!writing) {
+            close();
+        }
+    }
+
+    /** Pipelines that wait leave half of the memory to others. Beyond that, a client must read before it sends more. */
+    private boolean readsAhead() {
+        return !ending && client.isAdmitted() && services.memory().taken() < services.memory().max() / 2;
+    }
+
+    /** The next command; null if there is none, or if the replies should be sent first. */
+    private @Nullable Request next() throws ProtocolException {
+        if (reply.size() >= SENT_AT || commandBytes >= COMMANDS_MAX) {
+            return null;
+        }
+        reader.limitToEarly(!client.isAdmitted());
+        Request request;
+        while ((request = reader.next()) == null && !backlog.isEmpty()) {
+            byte[] part = backlog.remove();
+            backlogBytes -= part.length + Request.WORD_OVERHEAD;
+            session.received();
+            reader.add(part, part.length);
+        }
+        return request;
     }
 
     /** Runs commands until there are no more, or one takes longer. */
@@ -204,17 +247,18 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
         while (!ending) {
             Request request;
             try {
-                request = reply.size() < SENT_AT ? reader.next() : null;
+                request = next();
             } catch (ProtocolException e) {
                 lastWords = e.getMessage();
                 ending = true;
                 break;
             }
-            CompletableFuture<@Nullable Void> done;
+            CompletableFuture<?> done;
             if (request == null) {
                 done = session.settle();
             } else {
                 services.received().increment();
+                commandBytes += request.memory();
                 done = session.run(request);
             }
             if (!done.isDone()) {
@@ -225,21 +269,17 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
                 return;
             }
         }
-        CompletableFuture<@Nullable Void> settled = session.settle();
-        if (!settled.isDone()) {
+        CompletableFuture<?> settled = session.settle();
+        if (settled.isDone()) {
+            send();
+        } else {
             pause(settled);
-            return;
         }
-        if (lastWords != null) {
-            reply.error(lastWords);
-            lastWords = null;
-        }
-        send();
     }
 
     private void pause(CompletableFuture<?> until) {
         busy = true;
-        reader.keep();
+        count();
         if (patience.isZero()) {
             // Most clients send nothing until they have the reply. Staying in the selector saves two system calls.
             // With a timeout, listening would end the connection during a slow command.
@@ -250,11 +290,15 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
 
     /** Sends the replies. Returns whether there may be more commands to run now. */
     private boolean send() {
-        for (Message next; (next = messages.poll()) != null; ) {
-            next.text().accept(reply);
-            messageBytesWritten += next.length();
+        boolean more = reply.size() >= SENT_AT || commandBytes >= COMMANDS_MAX;
+        commandBytes = 0;
+        if (!ending && session.deliver()) {
+            count();
         }
-        boolean more = reply.size() >= SENT_AT;
+        if (lastWords != null) {
+            reply.error(lastWords);
+            lastWords = null;
+        }
         if (reply.size() > 0) {
             ByteBuffer output = ByteBuffer.wrap(reply.array(), 0, reply.size());
             try {
@@ -263,78 +307,45 @@ final class Connection extends AbstractConnection.NonBlocking implements Channel
                     reader.keep();
                     patience(services.limits().idleTimeout());
                     getEndPoint().write(Callback.from(this::sentLater, failure -> close()), output);
+                    listen();
                     return false;
                 }
             } catch (IOException e) {
                 close();
                 return false;
             }
-            sent();
+            reply.clear();
         }
         if (ending) {
             close();
-            return false;
-        }
-        if (more) {
-            return true;
-        }
-        reader.keep();
-        if (count()) {
+        } else if (!more) {
             await();
         }
-        return false;
+        return more && !ending;
     }
 
     private void sentLater() {
         turns.execute(() -> {
             writing = false;
-            sent();
+            patience(Duration.ZERO);
+            reply.clear();
             work();
         });
     }
 
-    private void sent() {
-        reply.clear();
-        if (messageBytesWritten > 0) {
-            messageBytes.addAndGet(-messageBytesWritten);
-            services.memory().give(messageBytesWritten);
-            messageBytesWritten = 0;
+    /** Counts the memory of the input that is kept. If there is not enough, the connection ends with an error. */
+    private void count() {
+        reader.keep();
+        long held = reader.held() + backlogBytes + commandBytes;
+        long more = (held > SMALL ? held : 0) - input.held();
+        if (more < 0) {
+            input.give(-more);
+        } else if (more > 0 && !input.tryTake(more)) {
+            LOG.warn("Connection of {} closed: the server has no memory left for its commands", client.address());
+            lastWords = "ERR the server has no memory left for further commands, and closes this connection:"
+                    + " send them again later";
+            ending = true;
+            dropInput();
         }
-    }
-
-    /** Counts the memory of an incomplete command. Closes the connection if there is not enough. */
-    private boolean count() {
-        long held = reader.held() > SMALL ? reader.held() : 0;
-        if (held > inputCounted && !services.memory().take(held - inputCounted)) {
-            LOG.warn("Connection of {} closed: too many large commands are in transit", client.address());
-            close();
-            return false;
-        }
-        if (held < inputCounted) {
-            services.memory().give(inputCounted - held);
-        }
-        inputCounted = held;
-        return true;
-    }
-
-    @Override
-    public void receive(Consumer<Reply> text, int length) {
-        int taken = length + MESSAGE_OVERHEAD;
-        if (messageBytes.get() > MESSAGES_MAX || !services.memory().take(taken)) {
-            LOG.warn("Connection of {} closed: it does not read its messages fast enough", client.address());
-            close();
-            return;
-        }
-        messageBytes.addAndGet(taken);
-        turns.execute(() -> {
-            if (gone) {
-                services.memory().give(taken);
-                return;
-            }
-            messages.add(new Message(text, taken));
-            if (!busy && !writing && !ending) {
-                send();
-            }
-        });
     }
 }

@@ -1,15 +1,11 @@
 package io.blockdb.server.redis;
 
 import io.blockdb.db.Revision;
-import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.List;
 
 /** The commands that read and change when a key expires. Each change is a revision of the key with the same value. */
 final class ExpiryCommands {
-    /** The latest time that the ledger can hold, in milliseconds since the Unix epoch. */
-    static final long MILLIS_MAX = EntryLeaf.NUMBER_MAX / 1_000;
-
     private static final long ABSENT = -2;
     private static final long NEVER = -1;
 
@@ -17,65 +13,28 @@ final class ExpiryCommands {
 
     static List<Command> all() {
         return List.of(
-                Command.write(
-                        "expire",
-                        -3,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> expire(keys, request, reply, 1_000, true),
-                        "Lets a key expire after some seconds."),
-                Command.write(
-                        "pexpire",
-                        -3,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> expire(keys, request, reply, 1, true),
-                        "Lets a key expire after some milliseconds."),
-                Command.write(
-                        "expireat",
-                        -3,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> expire(keys, request, reply, 1_000, false),
-                        "Lets a key expire at a Unix time in seconds."),
-                Command.write(
-                        "pexpireat",
-                        -3,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> expire(keys, request, reply, 1, false),
-                        "Lets a key expire at a Unix time in milliseconds."),
-                Command.write("persist", 2, 1, 1, 1, ExpiryCommands::persist, "Lets a key never expire."),
-                Command.read(
-                        "ttl",
-                        2,
-                        1,
-                        1,
-                        (keys, request, reply) -> {
-                            long left = left(keys, request);
-                            reply.integer(left < 0 ? left : (left + 500) / 1_000);
-                        },
-                        "Returns the seconds until a key expires."),
-                Command.read(
-                        "pttl",
-                        2,
-                        1,
-                        1,
-                        (keys, request, reply) -> reply.integer(left(keys, request)),
-                        "Returns the milliseconds until a key expires."));
+                Command.write("expire", -3, expire(1_000, true), "Lets a key expire after some seconds."),
+                Command.write("pexpire", -3, expire(1, true), "Lets a key expire after some milliseconds."),
+                Command.write("expireat", -3, expire(1_000, false), "Lets a key expire at a Unix time in seconds."),
+                Command.write("pexpireat", -3, expire(1, false), "Lets a key expire at a Unix time in milliseconds."),
+                Command.write("persist", 2, ExpiryCommands::persist, "Lets a key never expire."),
+                Command.read("ttl", 2, time(1_000, true), "Returns the seconds until a key expires."),
+                Command.read("pttl", 2, time(1, true), "Returns the milliseconds until a key expires."),
+                Command.read("expiretime", 2, time(1_000, false), "Returns when a key expires, in Unix seconds."),
+                Command.read("pexpiretime", 2, time(1, false), "Returns when a key expires, in Unix milliseconds."));
     }
 
-    private static long left(Keyspace keys, Request request) throws IOException {
-        Revision revision = keys.find(request.at(1));
-        if (revision == null) {
-            return ABSENT;
-        }
-        long expiry = Keyspace.expiryMillis(revision);
-        return expiry < 0 ? NEVER : Math.max(0, expiry - keys.terms().now());
+    private static Command.Data time(long unitMillis, boolean relative) {
+        return (keys, request, reply) -> {
+            Revision revision = keys.find(request.at(1));
+            long expiry = Keyspace.expiryMillis(revision);
+            long millis = Math.max(0, expiry - (relative ? keys.terms().now() : 0));
+            reply.integer(revision == null ? ABSENT : expiry < 0 ? NEVER : (millis + unitMillis / 2) / unitMillis);
+        };
+    }
+
+    private static Command.Data expire(long unitMillis, boolean relative) {
+        return (keys, request, reply) -> expire(keys, request, reply, unitMillis, relative);
     }
 
     private static void persist(Keyspace keys, Request request, Reply reply) throws IOException {
@@ -94,7 +53,7 @@ final class ExpiryCommands {
         Condition condition = Condition.parse(request);
         long number = request.number(2);
         long from = relative ? keys.terms().received() : 0;
-        if (number > (MILLIS_MAX - from) / unitMillis || number < Long.MIN_VALUE / unitMillis) {
+        if (number > (Long.MAX_VALUE - from) / unitMillis || number < Long.MIN_VALUE / unitMillis) {
             throw new CommandException("ERR invalid expire time in '" + request.name() + "' command");
         }
         long expiry = Math.max(0, from + number * unitMillis);
@@ -119,7 +78,7 @@ final class ExpiryCommands {
                 boolean known =
                         request.is(i, "NX") || request.is(i, "XX") || request.is(i, "GT") || request.is(i, "LT");
                 if (!known) {
-                    throw new CommandException("ERR Unsupported option " + request.text(i));
+                    throw new CommandException("ERR Unsupported option " + request.shown(i));
                 }
                 nx |= request.is(i, "NX");
                 xx |= request.is(i, "XX");

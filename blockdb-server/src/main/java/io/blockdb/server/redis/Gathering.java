@@ -1,19 +1,15 @@
 package io.blockdb.server.redis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.blockdb.db.Commit;
-import io.blockdb.db.Operation;
-import io.blockdb.db.Transactions;
+import io.blockdb.db.Revision;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.server.node.Node;
+import io.blockdb.server.security.GuardedStore;
 import java.io.IOException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
-import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.eclipse.jetty.io.ManagedSelector;
@@ -24,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * cost several times the processor time. The selector's thread also sends the replies, so a write passes two threads:
  * this one and the one that commits.
  *
- * <p>Writes of different authors, and of the same key, are never in one batch. They reach the ledger in the order in
+ * <p>Writes with different credentials, and of the same key, are never in one batch. They reach the ledger in the order in
  * which they came.
  *
  * <p>Threading: any thread.
@@ -35,7 +31,6 @@ final class Gathering {
 
     private static final int BYTES_MAX = 1 << 20;
 
-    private final Node node;
     private final ManagedSelector selector;
 
     /** Batches that the database has not received yet. The last one takes more writes. */
@@ -49,60 +44,63 @@ final class Gathering {
     /** The thread that hands in a batch. */
     private volatile @Nullable Thread writing;
 
-    /** A batch, and the clients that wait for it. */
+    /** A batch that clients wait for. */
     private static final class Gathered {
-        final WriteBatch batch;
-        final String author;
-        final List<CompletableFuture<Commit>> clients = new ArrayList<>();
-        final Set<Work.Key> keys = new HashSet<>();
-        int bytes;
+        final WriteBatch batch = new WriteBatch();
+        final CompletableFuture<Boolean> committed = new CompletableFuture<>();
+        final Set<Key> keys = new HashSet<>();
+        final GuardedStore store;
+        final String credentials;
+        final boolean doubtful;
+        long bytes;
 
-        Gathered(String author) {
-            this.batch = new WriteBatch().author(author);
-            this.author = author;
+        Gathered(Client client, boolean doubtful) {
+            this.store = client.store();
+            this.credentials = client.credentials();
+            this.doubtful = doubtful;
         }
 
-        boolean takes(Collection<Work.Key> moreKeys, String theirAuthor, int moreBytes) {
-            return author.equals(theirAuthor)
-                    && keys.size() + moreKeys.size() <= WRITES_MAX
-                    && bytes + moreBytes <= BYTES_MAX
-                    && Collections.disjoint(keys, moreKeys);
+        boolean takes(Keyspace part, Client client, boolean partDoubtful) {
+            return credentials.equals(client.credentials())
+                    && doubtful == partDoubtful
+                    && keys.size() + part.changes().size() <= WRITES_MAX
+                    && bytes + part.changedBytes() <= BYTES_MAX
+                    && Collections.disjoint(keys, part.changes().keySet());
         }
     }
 
     /** @param selector notices the input of the clients */
-    Gathering(Node node, ManagedSelector selector) {
-        this.node = node;
+    Gathering(ManagedSelector selector) {
         this.selector = selector;
     }
 
+    /** Adds the puts that were collected to a batch, and returns it. */
+    static WriteBatch put(Keyspace part, WriteBatch batch) {
+        for (Revision put : part.changes().values()) {
+            batch.put(put.table(), put.key(), Objects.requireNonNull(put.value()), put.expiresAt());
+        }
+        return batch;
+    }
+
     /**
-     * Adds writes that belong together.
+     * Adds puts that belong together.
      *
-     * @param part puts of different keys
-     * @param keys the keys
-     * @param bytes size of the keys and values
+     * @param doubtful whether the ledger may refuse them. Then they share a batch only with others of that kind
      */
-    synchronized CompletableFuture<Commit> add(WriteBatch part, Collection<Work.Key> keys, String author, int bytes) {
+    synchronized CompletableFuture<?> add(Keyspace part, Client client, boolean doubtful) {
         Gathered last = queue.peekLast();
-        if (last == null || !last.takes(keys, author, bytes)) {
+        if (last == null || !last.takes(part, client, doubtful)) {
             if (last == null) {
                 selector.submit(roundEnded -> writeAll());
             }
             writeAll();
-            last = new Gathered(author);
+            last = new Gathered(client, doubtful);
             queue.add(last);
         }
-        for (Operation operation : part.operations()) {
-            if (operation instanceof Operation.Put put) {
-                last.batch.put(put.table(), put.key(), put.value(), put.expiresAt());
-            }
-        }
-        last.keys.addAll(keys);
-        last.bytes += bytes;
-        CompletableFuture<Commit> committed = new CompletableFuture<>();
-        last.clients.add(committed);
-        return committed;
+        put(part, last.batch);
+        last.keys.addAll(part.changes().keySet());
+        last.bytes += part.changedBytes();
+        return last.committed;
     }
 
     /** Hands in what was gathered, until a batch is blocked. Its answer calls this again. */
@@ -115,18 +113,27 @@ final class Gathering {
     private synchronized void write(Gathered gathered) {
         writing = Thread.currentThread();
         try {
-            Transactions transactions = node.database().transactions();
-            long waits = transactions.counts().lockWaits();
-            CompletableFuture<?> unused = node.write(gathered.batch, this::execute)
-                    .whenComplete((commit, failure) -> answer(gathered, commit, failure));
+            long waits = gathered.store.lockWaits();
+            CompletableFuture<?> unused = gathered.store
+                    .writeOnce(gathered.batch, this::execute)
+                    .whenComplete((commit, failure) -> answer(gathered, failure));
             // The count includes the waits of others. That only delays the next batch by one commit.
-            if (transactions.counts().lockWaits() != waits) {
+            if (hasWaited(gathered.store, waits)) {
                 blocked = gathered;
             }
         } catch (IOException | RuntimeException e) {
-            answer(gathered, null, e);
+            answer(gathered, e);
         } finally {
             writing = null;
+        }
+    }
+
+    /** The batch is under way, so a failure to count must not become its answer. */
+    private static boolean hasWaited(GuardedStore store, long before) {
+        try {
+            return store.lockWaits() != before;
+        } catch (IOException | IllegalStateException closed) {
+            return true;
         }
     }
 
@@ -142,10 +149,10 @@ final class Gathering {
         }
     }
 
-    private void answer(Gathered gathered, @Nullable Commit commit, @Nullable Throwable failure) {
+    private void answer(Gathered gathered, @Nullable Throwable failure) {
         if (Thread.currentThread() == writing) {
             // The clients would run their next commands in the middle of this write.
-            selector.submit(woken -> answer(gathered, commit, failure));
+            selector.submit(woken -> answer(gathered, failure));
             return;
         }
         synchronized (this) {
@@ -154,12 +161,10 @@ final class Gathering {
                 writeAll();
             }
         }
-        for (CompletableFuture<Commit> client : gathered.clients) {
-            if (commit != null) {
-                client.complete(commit);
-            } else {
-                client.completeExceptionally(failure == null ? new IllegalStateException("no commit") : failure);
-            }
+        if (failure == null) {
+            gathered.committed.complete(true);
+        } else {
+            gathered.committed.completeExceptionally(failure);
         }
     }
 }

@@ -1,6 +1,9 @@
 package io.blockdb.server.redis;
 
+import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
+import java.util.BitSet;
+import java.util.function.IntConsumer;
 
 /**
  * A pattern of Redis: {@code *} is any text, {@code ?} any character, {@code [a-c]} one of some and {@code [^a]} one of
@@ -9,86 +12,121 @@ import java.util.Arrays;
  * <p>Threading: immutable.
  */
 final class Glob {
-    private final byte[] pattern;
+    /** A pattern can be as long as any key. */
+    private static final int LENGTH_MAX = 64 << 10;
 
+    /** Matching reports its progress after this many steps. */
+    private static final int STEPS_REPORTED = 4_096;
+
+    /** Elements below this are characters. Those from it on are numbers of {@link #classes}. */
+    private static final int FIRST_CLASS = 256;
+
+    private static final int ANY = -1;
+    private static final int STAR = -2;
+
+    private final int[] elements;
+
+    /** For each class, one bit for each character. */
+    private final BitSet classes = new BitSet(0);
+
+    /** @throws CommandException if the pattern is too long */
     Glob(byte[] pattern) {
-        this.pattern = pattern;
+        if (pattern.length > LENGTH_MAX) {
+            throw new CommandException(
+                    "ERR a pattern has at most " + LENGTH_MAX + " bytes, this one has " + pattern.length);
+        }
+        int[] found = new int[pattern.length];
+        int count = 0;
+        int number = 0;
+        for (int p = 0; p < pattern.length; p++) {
+            if (pattern[p] == '[') {
+                p = addClass(pattern, p + 1, number * FIRST_CLASS);
+                found[count++] = FIRST_CLASS + number++;
+            } else if (pattern[p] == '\\' && p + 1 < pattern.length) {
+                found[count++] = pattern[++p] & 0xff;
+            } else if (pattern[p] != '*') {
+                found[count++] = pattern[p] == '?' ? ANY : pattern[p] & 0xff;
+            } else if (count == 0 || found[count - 1] != STAR) {
+                found[count++] = STAR;
+            }
+        }
+        this.elements = Arrays.copyOf(found, count);
+    }
+
+    /** Sets the bits of a class from {@code bit} on. Returns the index of its closing bracket. */
+    private int addClass(byte[] pattern, int from, int bit) {
+        boolean not = from < pattern.length && pattern[from] == '^';
+        int p = not ? from + 1 : from;
+        for (; p < pattern.length && pattern[p] != ']'; p++) {
+            int first = pattern[p] & 0xff;
+            int last = first;
+            if (first == '\\' && p + 1 < pattern.length) {
+                first = pattern[++p] & 0xff;
+                last = first;
+            } else if (p + 2 < pattern.length && pattern[p + 1] == '-') {
+                p += 2;
+                last = pattern[p] & 0xff;
+            }
+            classes.set(bit + Math.min(first, last), bit + Math.max(first, last) + 1);
+        }
+        if (not) {
+            classes.flip(bit, bit + FIRST_CLASS);
+        }
+        return p;
+    }
+
+    /** The bytes of memory that its elements take. */
+    int memory() {
+        return Integer.BYTES * elements.length + classes.size() / Byte.SIZE;
     }
 
     /** The text with which everything that matches begins. */
     byte[] prefix() {
-        int length = 0;
-        while (length < pattern.length && "*?[\\".indexOf(pattern[length]) < 0) {
-            length++;
+        ByteArrayOutputStream prefix = new ByteArrayOutputStream();
+        for (int p = 0; p < elements.length && elements[p] >= 0 && elements[p] < FIRST_CLASS; p++) {
+            prefix.write(elements[p]);
         }
-        return Arrays.copyOf(pattern, length);
+        return prefix.toByteArray();
     }
 
-    /** Whether a text matches. Takes at most the product of both lengths. */
-    boolean matches(byte[] text) {
+    /**
+     * Whether a text matches. That takes at most the length of the text times the shorter of both lengths.
+     *
+     * @param steps is told regularly, and at the end, how many more steps were made. An exception ends the matching
+     */
+    boolean matches(byte[] text, IntConsumer steps) {
         int p = 0;
         int t = 0;
         int star = -1;
         int resume = 0;
-        while (t < text.length) {
-            if (p < pattern.length && pattern[p] == '*') {
+        int made = 1;
+        // After a star at the end, any rest of the text matches.
+        while (t < text.length && star < elements.length) {
+            if (p < elements.length && elements[p] == STAR) {
                 star = ++p;
                 resume = t;
-                continue;
-            }
-            int behind = p < pattern.length ? behind(p, text[t]) : -1;
-            if (behind >= 0) {
-                p = behind;
+            } else if (p < elements.length && accepts(elements[p], text[t] & 0xff)) {
+                p++;
                 t++;
             } else if (star >= 0) {
                 p = star;
                 t = ++resume;
             } else {
-                return false;
+                break;
+            }
+            if (++made == STEPS_REPORTED) {
+                steps.accept(made);
+                made = 0;
             }
         }
-        while (p < pattern.length && pattern[p] == '*') {
-            p++;
-        }
-        return p == pattern.length;
+        steps.accept(made);
+        return star == elements.length
+                || (t == text.length && (p == elements.length || (p == elements.length - 1 && elements[p] == STAR)));
     }
 
-    /** The index behind the element at {@code p} if it matches the character; -1 if it does not. */
-    private int behind(int p, byte character) {
-        switch (pattern[p]) {
-            case '?':
-                return p + 1;
-            case '[':
-                return behindClass(p + 1, character);
-            case '\\':
-                int taken = p + 1 < pattern.length ? p + 1 : p;
-                return pattern[taken] == character ? taken + 1 : -1;
-            default:
-                return pattern[p] == character ? p + 1 : -1;
-        }
-    }
-
-    private int behindClass(int from, byte character) {
-        int p = from;
-        boolean not = p < pattern.length && pattern[p] == '^';
-        if (not) {
-            p++;
-        }
-        boolean found = false;
-        while (p < pattern.length && pattern[p] != ']') {
-            if (pattern[p] == '\\' && p + 1 < pattern.length) {
-                p++;
-                found |= pattern[p] == character;
-            } else if (p + 2 < pattern.length && pattern[p + 1] == '-') {
-                int low = Math.min(pattern[p] & 0xff, pattern[p + 2] & 0xff);
-                int high = Math.max(pattern[p] & 0xff, pattern[p + 2] & 0xff);
-                found |= (character & 0xff) >= low && (character & 0xff) <= high;
-                p += 2;
-            } else {
-                found |= pattern[p] == character;
-            }
-            p++;
-        }
-        return found == not ? -1 : Math.min(p + 1, pattern.length);
+    private boolean accepts(int element, int character) {
+        return element < FIRST_CLASS
+                ? element == character || element == ANY
+                : classes.get((element - FIRST_CLASS) * FIRST_CLASS + character);
     }
 }

@@ -1,113 +1,169 @@
 package io.blockdb.server.redis;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
+import io.blockdb.db.Revision;
+import io.blockdb.service.At;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Entry;
+import io.blockdb.service.HostedStore;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
+import io.blockdb.service.Task;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.function.IntConsumer;
 
 /** The commands about keys as such. */
 final class KeyCommands {
-    /** How many keys are visited between two looks at the clock. */
-    private static final int KEYS_BETWEEN = 1_000;
-
     private static final int SCANNED = 10;
 
-    private final ScanCursors cursors;
-    private final int pageEntriesMax;
-    private final long nanosMax;
-
     /**
-     * @param cursors knows where scans continue
-     * @param pageEntriesMax most keys that {@code SCAN} visits at once
-     * @param nanosMax how long one command may read
+     * A cursor of {@code SCAN} is the sequence of the last key's entry, with its shard above this many bits. So it stays
+     * below 2^53, and clients in JavaScript can hold it in a number.
      */
-    KeyCommands(ScanCursors cursors, int pageEntriesMax, long nanosMax) {
-        this.cursors = cursors;
+    private static final int SEQUENCE_BITS = 47;
+
+    private static final String INVALID_CURSOR = "ERR invalid cursor";
+
+    /** A page of a history ends after this many bytes of values. */
+    private static final int HISTORY_BYTES_MAX = 1 << 20;
+
+    private final int pageEntriesMax;
+
+    /** @param pageEntriesMax most keys that {@code SCAN} visits at once, and most revisions on a page of a history */
+    KeyCommands(int pageEntriesMax) {
         this.pageEntriesMax = pageEntriesMax;
-        this.nanosMax = nanosMax;
     }
 
     List<Command> all() {
+        Command.Data delete = (keys, request, reply) -> reply.integer(delete(keys, request));
+        Command.Data type = (keys, request, reply) -> reply.status(keys.find(request.at(1)) == null ? "none" : "string");
         return List.of(
-                Command.write("del", -2, 1, -1, 1, KeyCommands::delete, "Deletes keys. Their history stays."),
-                Command.write("unlink", -2, 1, -1, 1, KeyCommands::delete, "Deletes keys. Their history stays."),
-                Command.read("exists", -2, 1, -1, KeyCommands::exists, "Counts the keys that exist."),
-                Command.read(
-                        "type",
-                        2,
-                        1,
-                        1,
-                        (keys, request, reply) -> reply.status(keys.find(request.at(1)) == null ? "none" : "string"),
-                        "Returns the type of a key."),
-                Command.scan("keys", 2, this::keys, "Lists the keys that match a pattern."),
+                Command.write("del", -2, delete, "Deletes keys. Their history stays.").keysTo(-1, 1),
+                Command.write("unlink", -2, delete, "Deletes keys. Their history stays.").keysTo(-1, 1),
+                Command.write("rename", 3, rename(true), "Moves a value to another key.").keysTo(2, 1),
+                Command.write("renamenx", 3, rename(false), "Moves a value to an absent key.").keysTo(2, 1),
+                Command.write("copy", -3, KeyCommands::copy, "Copies a value to another key.").keysTo(2, 1),
+                Command.read("exists", -2, KeyCommands::exists, "Counts the keys that exist.").keysTo(-1, 1),
+                Command.read("type", 2, type, "Returns the type of a key."),
+                Command.scan("keys", 2, KeyCommands::keys, "Lists the keys that match a pattern."),
                 Command.scan("scan", -2, this::scan, "Lists some keys, and where to continue."),
-                Command.scan("dbsize", 1, this::count, "Counts all keys."));
+                Command.scan("dbsize", 1, KeyCommands::count, "Counts all keys."),
+                Command.slow("blockdb.history", -2, this::history, "Lists the revisions of a key, with their authors.")
+                        .keysTo(1, 1));
     }
 
-    private static void delete(Keyspace keys, Request request, Reply reply) throws IOException {
+    /** Deletes the keys of a request, and returns how many there were. */
+    static int delete(Keyspace keys, Request request) throws IOException {
         int deleted = 0;
-        for (int i = 1; i < request.size(); i++) {
-            deleted += keys.delete(request.at(i)) ? 1 : 0;
+        for (byte[] key : request.from(1)) {
+            deleted += keys.delete(key) ? 1 : 0;
         }
-        reply.integer(deleted);
+        return deleted;
     }
 
     private static void exists(Keyspace keys, Request request, Reply reply) throws IOException {
         int there = 0;
-        for (int i = 1; i < request.size(); i++) {
-            there += keys.find(request.at(i)) != null ? 1 : 0;
+        for (byte[] key : request.from(1)) {
+            there += keys.find(key) != null ? 1 : 0;
         }
         reply.integer(there);
     }
 
-    /** Fails if a command has read for too long. */
-    private final class Patience {
-        private final long begun = System.nanoTime();
-        private int visited;
-
-        void visit() {
-            if (++visited % KEYS_BETWEEN == 0 && System.nanoTime() - begun > nanosMax) {
-                throw new CommandException("ERR the table has so many keys that this takes longer than "
-                        + nanosMax / 1_000_000 + " ms (server.request_timeout): use SCAN");
+    private static Command.Data rename(boolean replaces) {
+        return (keys, request, reply) -> {
+            Revision source = keys.find(request.at(1));
+            if (source == null) {
+                throw new CommandException("ERR no such key");
             }
-        }
+            boolean moves = !Arrays.equals(request.at(1), request.at(2)) && copy(source, keys, request.at(2), replaces);
+            if (moves) {
+                keys.delete(request.at(1));
+            }
+            if (replaces) {
+                reply.ok();
+            } else {
+                reply.integer(moves ? 1 : 0);
+            }
+        };
     }
 
-    private void keys(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static boolean copy(Revision source, Keyspace keys, byte[] key, boolean replaces) throws IOException {
+        boolean copies = replaces || keys.find(key) == null;
+        if (copies) {
+            keys.put(key, Objects.requireNonNull(Keyspace.value(source)), Keyspace.expiryMillis(source));
+        }
+        return copies;
+    }
+
+    /** The table that a {@code COPY} writes to, if its words are valid. */
+    static TableName target(Request copy, TableName selected) {
+        TableName target = selected;
+        for (int i = 3; i + 1 < copy.size(); i++) {
+            target = copy.is(i, "DB") ? RedisTables.named(copy, i + 1, target) : target;
+        }
+        return target;
+    }
+
+    private static void copy(Keyspace keys, Request request, Reply reply) throws IOException {
+        boolean replaces = false;
+        TableName target = keys.table();
+        for (int i = 3; i < request.size(); i++) {
+            if (request.is(i, "DB") && i + 1 < request.size()) {
+                target = RedisTables.of(RedisTables.number(request, ++i));
+            } else if (request.is(i, "REPLACE")) {
+                replaces = true;
+            } else {
+                throw CommandException.syntax();
+            }
+        }
+        if (target.equals(keys.table()) && Arrays.equals(request.at(1), request.at(2))) {
+            throw new CommandException("ERR source and destination objects are the same");
+        }
+        Revision source = keys.find(request.at(1));
+        keys.use(target);
+        reply.integer(source != null && copy(source, keys, request.at(2), replaces) ? 1 : 0);
+    }
+
+    private static void keys(Keyspace keys, Request request, Reply reply) throws IOException {
         Glob pattern = new Glob(request.at(1));
-        Patience patience = new Patience();
-        Reply found = reply.part();
+        IntConsumer goingOn = steps -> keys.terms().deadline().run();
+        int begin = reply.size();
         int count = 0;
-        try (Keyspace.Keys each = keys.keys(KeyRange.prefix(pattern.prefix()))) {
+        try (Entries each = keys.keys(KeyRange.prefix(pattern.prefix()), Scan.MANY)) {
             while (each.next()) {
-                patience.visit();
                 byte[] key = each.key();
-                if (pattern.matches(key)) {
-                    found.bulk(key);
+                if (pattern.matches(key, goingOn)) {
+                    reply.bulk(key);
                     count++;
                 }
             }
-            reply.array(count).take(found);
-        } finally {
-            found.clear();
         }
+        int found = count;
+        reply.insert(begin, () -> reply.array(found));
     }
 
-    private void count(Keyspace keys, Request request, Reply reply) throws IOException {
-        Patience patience = new Patience();
+    private static void count(Keyspace keys, Request request, Reply reply) throws IOException {
         long count = 0;
-        try (Keyspace.Keys each = keys.keys(KeyRange.all())) {
+        try (Entries each = keys.keys(KeyRange.all(), Scan.MANY)) {
             while (each.next()) {
-                patience.visit();
-                count++;
+                if (++count % Scan.MANY == 0) {
+                    keys.terms().deadline().run();
+                }
             }
         }
         reply.integer(count);
     }
 
     private void scan(Keyspace keys, Request request, Reply reply) throws IOException {
-        long cursor = cursor(request);
-        Glob pattern = null;
+        long cursor = Request.number(request.at(1), INVALID_CURSOR);
+        byte[] match = {'*'};
         long wanted = SCANNED;
         boolean strings = true;
         for (int i = 2; i < request.size(); i += 2) {
@@ -115,9 +171,9 @@ final class KeyCommands {
                 throw CommandException.syntax();
             }
             if (request.is(i, "MATCH")) {
-                pattern = new Glob(request.at(i + 1));
+                match = request.at(i + 1);
             } else if (request.is(i, "COUNT")) {
-                wanted = request.number(i + 1);
+                wanted = Math.min(request.number(i + 1), pageEntriesMax);
             } else if (request.is(i, "TYPE")) {
                 strings = request.is(i + 1, "string");
             } else {
@@ -127,33 +183,70 @@ final class KeyCommands {
         if (wanted < 1) {
             throw CommandException.syntax();
         }
-        KeyRange range = KeyRange.prefix(pattern == null ? new byte[0] : pattern.prefix());
+        Glob pattern = new Glob(match);
+        KeyRange range = KeyRange.prefix(pattern.prefix());
+        HostedStore store = keys.terms().store();
         if (cursor != 0) {
-            range = KeyRange.between(cursors.behind(cursor, keys.table), range.to());
+            range = KeyRange.between(behind(cursor, keys.table(), store), range.to());
         }
-        List<byte[]> found = new ArrayList<>();
+        int begin = reply.size();
+        int count = 0;
         long next = 0;
-        try (Keyspace.Keys each = keys.keys(range)) {
-            for (int visited = 0; each.next(); ) {
+        try (Entries each = keys.keys(range, (int) wanted)) {
+            for (int visited = 1; next == 0 && each.next(); visited++) {
                 byte[] key = each.key();
-                if (strings && (pattern == null || pattern.matches(key))) {
-                    found.add(key);
+                if (pattern.matches(key, steps -> keys.terms().deadline().run()) && strings) {
+                    reply.bulk(key);
+                    count++;
                 }
-                if (++visited >= Math.min(wanted, pageEntriesMax) && each.sequence() >= 0) {
-                    next = each.sequence();
-                    break;
+                if (visited >= wanted && each.sequence() >= 0) {
+                    next = (long) store.shardOf(keys.table(), key) << SEQUENCE_BITS | each.sequence();
                 }
             }
         }
-        reply.array(2).bulk(Long.toString(next)).array(found.size());
-        found.forEach(reply::bulk);
+        String position = Long.toString(next);
+        int found = count;
+        reply.insert(begin, () -> reply.array(2).bulk(position).array(found));
     }
 
-    private static long cursor(Request request) {
-        long cursor = Request.number(request.at(1), "ERR invalid cursor");
-        if (cursor < 0) {
-            throw new CommandException("ERR invalid cursor");
+    /** The smallest key behind the one at which a scan has ended. The ledger knows that key for good. */
+    private static byte[] behind(long cursor, TableName table, HostedStore store) throws IOException {
+        long sequence = cursor & ((1L << SEQUENCE_BITS) - 1);
+        byte[] last = cursor < 0 ? null : store.keyAt(table, (int) (cursor >> SEQUENCE_BITS), sequence);
+        if (last == null) {
+            throw new CommandException(INVALID_CURSOR);
         }
-        return cursor;
+        return Arrays.copyOf(last, last.length + 1);
+    }
+
+    private void history(Session session, Request request, Reply reply) throws IOException {
+        long from = 0;
+        long count = pageEntriesMax;
+        for (int i = 2; i < request.size(); i += 2) {
+            if (i + 1 < request.size() && request.is(i, "FROM") && request.number(i + 1) >= 0) {
+                from = request.number(i + 1);
+            } else if (i + 1 < request.size() && request.is(i, "COUNT") && request.number(i + 1) > 0) {
+                count = Math.min(request.number(i + 1), pageEntriesMax);
+            } else {
+                throw CommandException.syntax();
+            }
+        }
+        byte[] key = request.at(1);
+        TableName table = session.table();
+        Moment moment = Task.await(session.client().store().read(At.NOW.only(table, key)));
+        Moment.History page = moment.history(table, key, from, (int) count, HISTORY_BYTES_MAX);
+        reply.array(page.revisions().size());
+        for (Entry entry : page.revisions()) {
+            Revision revision = entry.revision();
+            Entry.Author author = Objects.requireNonNull(entry.author());
+            String name = author.name();
+            reply.map(7).bulk("sequence").integer(revision.sequence());
+            reply.bulk("time").integer(entry.requirePlace().timestamp() / 1_000);
+            reply.bulk("state").bulk(revision.state().name().toLowerCase(Locale.ROOT));
+            reply.bulk("value").value(revision.value());
+            reply.bulk("expires").integer(Keyspace.expiryMillis(revision));
+            reply.bulk("author").value(author.id().isEmpty() ? null : author.id().getBytes(UTF_8));
+            reply.bulk("author_name").value(name == null ? null : name.getBytes(UTF_8));
+        }
     }
 }

@@ -4,64 +4,116 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.EntryLeaf;
-import java.io.Closeable;
+import io.blockdb.service.Deadline;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Entry;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.HostedStore;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
+import io.blockdb.service.StoreException;
+import io.blockdb.service.Tx;
 import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of one table, as a command sees and changes them. What a command changes takes effect when it has ended, or
- * not at all.
+ * The keys as commands see and change them. It keeps only the last change of each key, until {@link #flush} hands the
+ * changes to a transaction. So many changes of one key take the memory of one.
  *
  * <p>Threading: one thread at a time.
  */
-abstract class Keyspace {
+final class Keyspace {
     private static final long MICROS_PER_MILLI = 1_000;
 
-    final TableName table;
-    private final Terms terms;
+    /** The latest time that the ledger can hold, in milliseconds since the Unix epoch. */
+    private static final long MILLIS_MAX = EntryLeaf.NUMBER_MAX / MICROS_PER_MILLI;
 
-    Keyspace(TableName table, Terms terms) {
-        this.table = table;
-        this.terms = terms;
-    }
+    private final Terms terms;
+    private final @Nullable Moment moment;
+    private final @Nullable Tx transaction;
+    private final Map<Key, Revision> changes = new LinkedHashMap<>(0);
+    private TableName table = RedisTables.of(0);
+    private long changedBytes;
 
     /**
-     * What holds for one command. Times are in milliseconds since the Unix epoch.
+     * What holds for one command or transaction. Times are in milliseconds since the Unix epoch.
      *
      * @param received when it was run for the first time, from which lifetimes count
      * @param now when it is run, which is later if it met a conflict
      * @param valueMax the most bytes of a value
+     * @param deadline ends it
+     * @param memory counts what a transaction keeps for it
      */
-    record Terms(long received, long now, int valueMax) {}
+    record Terms(
+            long received, long now, int valueMax, Deadline deadline, MemoryBudget.Account memory, HostedStore store) {}
 
-    /** Visits keys in the order of their bytes. */
-    interface Keys extends Closeable {
-        /** Moves to the next key; false if there is none. */
-        boolean next() throws IOException;
-
-        byte[] key();
-
-        /** Sequence of the key's newest entry. */
-        long sequence() throws IOException;
+    /** Reads from a moment or in a transaction. Without both, it only collects puts. */
+    Keyspace(Terms terms, @Nullable Moment moment, @Nullable Tx transaction) {
+        this.terms = terms;
+        this.moment = moment;
+        this.transaction = transaction;
     }
 
-    abstract @Nullable Revision read(byte[] key) throws IOException;
-
-    abstract void write(byte[] key, byte[] value, long expiresAt) throws IOException;
-
-    abstract void remove(byte[] key) throws IOException;
-
-    /** The keys of a range. The caller closes them. */
-    abstract Keys keys(KeyRange range) throws IOException;
-
-    /** What holds for the command. */
-    final Terms terms() {
+    Terms terms() {
         return terms;
     }
 
+    /** The table of the keys that are named. */
+    TableName table() {
+        return table;
+    }
+
+    void use(TableName other) {
+        this.table = other;
+    }
+
+    /** The changes since the last {@link #flush}, in order. One without a value is a delete. */
+    Map<Key, Revision> changes() {
+        return changes;
+    }
+
+    /** The bytes of their keys and values. */
+    long changedBytes() {
+        return changedBytes;
+    }
+
     /** The newest revision of a key; null if it is absent. */
-    final @Nullable Revision find(byte[] key) throws IOException {
-        return key.length == 0 || key.length > EntryLeaf.KEY_LENGTH_MAX ? null : read(key);
+    @Nullable
+    Revision find(byte[] key) throws IOException {
+        if (!Key.isPossible(key.length)) {
+            return null;
+        }
+        Revision changed = changes.isEmpty() ? null : changes.get(Key.of(table, key));
+        if (changed != null) {
+            return changed.value() == null ? null : changed;
+        }
+        terms.deadline().run();
+        Entry entry;
+        if (transaction == null) {
+            entry = Objects.requireNonNull(moment).get(table, key, Detail.VALUE);
+        } else {
+            terms.memory().take(key.length + Key.OVERHEAD, "this transaction");
+            entry = transaction.get(table, key, Detail.VALUE);
+        }
+        return entry == null ? null : entry.revision();
+    }
+
+    /**
+     * The keys of a range, in the order of their bytes. The caller closes them.
+     *
+     * @param expected about how many will be read
+     */
+    Entries keys(KeyRange range, int expected) throws IOException {
+        if (transaction == null) {
+            return Objects.requireNonNull(moment).scan(new Scan(table, range, Detail.KEY, false, false, expected));
+        }
+        flush(transaction);
+        return transaction.scan(table, range, Detail.KEY);
     }
 
     /**
@@ -69,7 +121,7 @@ abstract class Keyspace {
      *
      * @throws CommandException if it was erased
      */
-    final byte @Nullable [] get(byte[] key) throws IOException {
+    byte @Nullable [] get(byte[] key) throws IOException {
         return value(find(key));
     }
 
@@ -87,38 +139,74 @@ abstract class Keyspace {
         return revision == null || revision.expiresAt() == 0 ? -1 : revision.expiresAt() / MICROS_PER_MILLI;
     }
 
-    /** Fails if there cannot be such a key. */
-    static void check(byte[] key) {
-        if (key.length == 0 || key.length > EntryLeaf.KEY_LENGTH_MAX) {
+    /** Fails if there cannot be such a key, or a value of such a length. */
+    void check(byte[] key, long valueLength) {
+        if (!Key.isPossible(key.length)) {
             throw new CommandException(
                     "ERR a key has 1 to " + EntryLeaf.KEY_LENGTH_MAX + " bytes, this one has " + key.length);
+        }
+        if (valueLength > terms.valueMax()) {
+            throw new CommandException("ERR a value has at most " + terms.valueMax()
+                    + " bytes (limits.value_size), this one has " + valueLength);
         }
     }
 
     /**
      * Puts a key.
      *
-     * @param expiryMillis when it expires, in milliseconds since the Unix epoch; -1 if never
+     * @param expiryMillis when it expires, in milliseconds since the Unix epoch; -1 if never. A time that the ledger
+     *     cannot hold becomes the latest that it can
      */
-    final void put(byte[] key, byte[] value, long expiryMillis) throws IOException {
-        check(key);
-        if (value.length > terms.valueMax()) {
-            throw new CommandException("ERR a value has at most " + terms.valueMax()
-                    + " bytes (limits.value_size), this one has " + value.length);
-        }
+    void put(byte[] key, byte[] value, long expiryMillis) throws IOException {
+        check(key, value.length);
         if (expiryMillis >= 0 && expiryMillis <= terms.now()) {
             delete(key);
         } else {
-            write(key, value, expiryMillis < 0 ? 0 : expiryMillis * MICROS_PER_MILLI);
+            long expiresAt = Math.max(0, Math.min(expiryMillis, MILLIS_MAX)) * MICROS_PER_MILLI;
+            change(new Revision(table, key, -1, Revision.State.PRESENT, value, expiresAt, -1));
         }
     }
 
     /** Deletes a key. Returns whether there was one. */
-    final boolean delete(byte[] key) throws IOException {
+    boolean delete(byte[] key) throws IOException {
         boolean there = find(key) != null;
         if (there) {
-            remove(key);
+            change(new Revision(table, key, -1, Revision.State.DELETED, null, 0, -1));
         }
         return there;
+    }
+
+    private void change(Revision revision) {
+        Revision before = changes.put(Key.of(table, revision.key()), revision);
+        changedBytes += size(revision) - size(before);
+        if (transaction != null) {
+            if (changedBytes > EntryLeaf.KEY_PLUS_VALUE_MAX) {
+                throw new StoreException(
+                        ErrorCode.TOO_LARGE,
+                        "at most " + EntryLeaf.KEY_PLUS_VALUE_MAX
+                                + " bytes can be written together, and nothing was written: send less at once");
+            }
+            terms.memory().give(before == null ? 0 : size(before) + Key.OVERHEAD);
+            terms.memory().take(size(revision) + Key.OVERHEAD, "this transaction");
+        }
+    }
+
+    private static long size(@Nullable Revision revision) {
+        byte[] value = revision == null ? null : revision.value();
+        return (revision == null ? 0 : revision.key().length) + (value == null ? 0L : value.length);
+    }
+
+    /** Hands the changes to a transaction. It keeps each of them until it ends, so their memory stays counted. */
+    void flush(Tx into) throws IOException {
+        for (Revision change : changes.values()) {
+            byte[] value = change.value();
+            if (value != null) {
+                into.put(change.table(), change.key(), value, change.expiresAt());
+            } else if (into.get(change.table(), change.key(), Detail.VALUE) != null) {
+                into.delete(change.table(), change.key());
+            }
+        }
+        changes.clear();
+        changedBytes = 0;
     }
 }

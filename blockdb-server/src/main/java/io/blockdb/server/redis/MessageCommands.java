@@ -1,10 +1,14 @@
 package io.blockdb.server.redis;
 
-import io.blockdb.server.security.ForbiddenException;
-import java.nio.charset.StandardCharsets;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.blockdb.server.security.Caller;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Deadline;
+import io.blockdb.service.Task;
+import java.io.IOException;
 import java.util.List;
-import java.util.Set;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The commands that send and receive messages. */
 final class MessageCommands {
@@ -13,69 +17,74 @@ final class MessageCommands {
     static List<Command> all() {
         return List.of(
                 Command.control("publish", 3, MessageCommands::publish, "Sends a message to a channel."),
-                Command.control(
-                        "subscribe",
-                        -2,
-                        (session, request, reply) -> subscribe(session, request, reply, session::subscribe),
-                        "Listens to channels."),
-                Command.control(
-                        "psubscribe",
-                        -2,
-                        (session, request, reply) -> subscribe(session, request, reply, session::subscribePattern),
-                        "Listens to all channels that match a pattern."),
-                Command.control(
-                        "unsubscribe",
-                        -1,
-                        (session, request, reply) -> unsubscribe(
-                                session, request, reply, session.client().channels(), session::unsubscribe),
-                        "Stops listening to channels."),
-                Command.control(
-                        "punsubscribe",
-                        -1,
-                        (session, request, reply) -> unsubscribe(
-                                session, request, reply, session.client().patterns(), session::unsubscribePattern),
-                        "Stops listening to patterns of channels."));
+                Command.control("subscribe", -2, subscribe(false), "Listens to channels."),
+                Command.control("psubscribe", -2, subscribe(true), "Listens to all channels that match a pattern."),
+                Command.control("unsubscribe", -1, unsubscribe(false), "Stops listening to channels."),
+                Command.control("punsubscribe", -1, unsubscribe(true), "Stops listening to patterns of channels."),
+                Command.slow("pubsub", -2, MessageCommands::describe, "Tells about channels and their subscribers."));
     }
 
-    private static void publish(Session session, Request request, Reply reply) {
-        try {
-            session.client().caller().requireWrite(session.table());
-        } catch (ForbiddenException e) {
-            throw session.client().refuse("publish", e);
-        }
-        reply.integer(session.services().channels().publish(request.at(1), request.at(2)));
+    private static void publish(Session session, Request request, Reply reply) throws IOException {
+        session.client().store().check(Channels.TABLE, true);
+        Services services = session.services();
+        reply.integer(services.channels().publish(request.at(1), request.at(2), services.deadline()));
     }
 
-    private static void subscribe(Session session, Request request, Reply reply, Consumer<String> subscribe) {
-        try {
-            session.client().caller().requireRead(session.table());
-        } catch (ForbiddenException e) {
-            throw session.client().refuse(request.name(), e);
-        }
-        for (int i = 1; i < request.size(); i++) {
-            subscribe.accept(request.latin(i));
-            answer(session, request, reply, request.at(i));
-        }
+    private static Command.Control subscribe(boolean patterns) {
+        return (session, request, reply) -> {
+            session.client().store().check(Channels.TABLE, false);
+            session.subscriber().subscribe(request.from(1), patterns, name -> confirm(session, request, reply, name));
+        };
     }
 
-    private static void answer(Session session, Request request, Reply reply, byte[] channel) {
-        reply.push(3)
-                .bulk(request.name())
-                .bulk(channel)
-                .integer(session.client().subscriptions());
+    private static void confirm(Session session, Request request, Reply reply, byte @Nullable [] name) {
+        reply.push(3).bulk(request.name()).value(name).integer(session.subscriber().count());
     }
 
-    private static void unsubscribe(
-            Session session, Request request, Reply reply, Set<String> present, Consumer<String> unsubscribe) {
-        List<String> named = request.size() == 1
-                ? List.copyOf(present)
-                : List.of(request.from(1)).stream().map(Channels::latin).toList();
-        for (String channel : named) {
-            unsubscribe.accept(channel);
-            answer(session, request, reply, channel.getBytes(StandardCharsets.ISO_8859_1));
-        }
-        if (named.isEmpty()) {
-            reply.push(3).bulk(request.name()).none().integer(session.client().subscriptions());
+    private static Command.Control unsubscribe(boolean patterns) {
+        return (session, request, reply) -> {
+            Subscriber subscriber = session.subscriber();
+            List<byte[]> names = request.size() > 1
+                    ? request.from(1)
+                    : (patterns ? subscriber.patterns() : subscriber.channels())
+                            .stream().map(name -> name.getBytes(ISO_8859_1)).toList();
+            for (byte[] name : names) {
+                subscriber.unsubscribe(new String(name, ISO_8859_1), patterns);
+                confirm(session, request, reply, name);
+            }
+            if (names.isEmpty()) {
+                confirm(session, request, reply, null);
+            }
+        };
+    }
+
+    private static void describe(Session session, Request request, Reply reply) throws IOException {
+        Caller unused = Task.await(session.client().guard().confirm(Consistency.LINEARIZABLE, 0));
+        session.client().store().check(Channels.TABLE, false);
+        Channels channels = session.services().channels();
+        if (request.is(1, "CHANNELS") && request.size() <= 3) {
+            Glob pattern = new Glob(request.size() == 3 ? request.at(2) : new byte[] {'*'});
+            Deadline deadline = session.services().deadline();
+            int begin = reply.size();
+            int count = 0;
+            for (String name : channels.names()) {
+                byte[] channel = name.getBytes(ISO_8859_1);
+                if (pattern.matches(channel, steps -> deadline.run())) {
+                    reply.bulk(channel);
+                    count++;
+                }
+            }
+            int found = count;
+            reply.insert(begin, () -> reply.array(found));
+        } else if (request.is(1, "NUMSUB")) {
+            reply.array(2 * (request.size() - 2));
+            for (int i = 2; i < request.size(); i++) {
+                reply.bulk(request.at(i)).integer(channels.subscribers(request.latin(i)).size());
+            }
+        } else if (request.is(1, "NUMPAT") && request.size() == 2) {
+            reply.integer(channels.countPatterns());
+        } else {
+            throw ClientCommand.unknown(request);
         }
     }
 }

@@ -1,71 +1,81 @@
 package io.blockdb.server.redis;
 
-import io.blockdb.db.Commit;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Task;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes of one client that need not read before, such as a plain {@code SET}. Those that arrive together are committed
- * together, as few batches: a key is written only once in each, so that every value is in the history. The batches are
- * under way at the same time, and reach the ledger in order.
+ * together, as few batches: a key is written only once in each, so that every value is in the history.
+ *
+ * <p>The batches are under way at the same time, and reach the ledger in order. But nothing follows a batch that the
+ * ledger may refuse, until it is answered. The commands of a refused batch can then be run one by one, and are still in
+ * order. What was committed is never repeated.
  *
  * <p>Threading: one thread at a time.
  */
 final class PipelinedWrites {
-    private static final int CALLS_MAX = 1_000;
-    private static final int BYTES_MAX = 1 << 20;
+    /** A batch ends when it has this many keys or bytes. With one more command, it is still within the ledger's limits. */
+    private static final int KEYS_MAX = 1_000;
 
+    private static final int BYTES_MAX = 1 << 20;
+    private static final int COMMAND_WORDS_MAX = Work.KEYS_MAX;
+    private static final int COMMAND_BYTES_MAX = 6 << 20;
+
+    private final RedisTables tables;
+    private final Client client;
     private final Gathering gathering;
     private final Runner runner;
+    private final Reply reply;
     private final Turns turns;
     private final List<Group> groups = new ArrayList<>(1);
 
-    /** Commands of one batch, and the place of their replies. */
+    /** Where the replies of the groups begin. */
+    private int from;
+
+    /** The commands of one batch. */
     private static final class Group {
-        final WriteBatch batch;
-        final String author;
-        final Keyspace.Terms terms;
+        final Keyspace keys;
         final List<Call> calls = new ArrayList<>(1);
-        final Set<Work.Key> keys = new HashSet<>(4);
-        final int from;
-        int bytes;
 
+        /** Whether it may be refused or overtaken. */
+        boolean doubtful;
+
+        /** Completes with the failure, or with null; null until the batch is handed in. */
         @Nullable
-        CompletableFuture<Commit> commit;
+        CompletableFuture<@Nullable Throwable> ended;
 
-        Group(String author, Keyspace.Terms terms, int from) {
-            this.terms = terms;
-            this.batch = new WriteBatch().author(author);
-            this.author = author;
-            this.from = from;
+        Group(Keyspace keys) {
+            this.keys = keys;
+        }
+
+        boolean takes(Call call) {
+            boolean[] known = {false};
+            call.written(key -> known[0] |= keys.changes().containsKey(key));
+            return ended == null && !known[0] && keys.changes().size() < KEYS_MAX && keys.changedBytes() < BYTES_MAX;
         }
 
         @Nullable
         Throwable failure() {
-            CompletableFuture<Commit> ended = commit;
-            return ended == null
-                    ? null
-                    : ended.handle((done, thrown) -> thrown == null ? null : Failures.cause(thrown))
-                            .join();
+            return Objects.requireNonNull(ended).join();
         }
     }
 
-    /** @param turns runs what uses the reply */
-    PipelinedWrites(Gathering gathering, Runner runner, Turns turns) {
+    PipelinedWrites(RedisTables tables, Client client, Gathering gathering, Runner runner, Reply reply, Turns turns) {
+        this.tables = tables;
+        this.client = client;
         this.gathering = gathering;
         this.runner = runner;
+        this.reply = reply;
         this.turns = turns;
     }
 
@@ -74,93 +84,101 @@ final class PipelinedWrites {
     }
 
     /**
-     * Adds a command, and writes its reply in advance. Nothing may be sent before {@link #settle}.
+     * Adds a command that only puts, and writes its reply in advance. Nothing may be sent before {@link #settle}. If this
+     * fails, nothing was added.
      *
-     * @return false if the command cannot be added, and must be run alone after {@link #settle}
+     * @return false if the command cannot be added before {@link #settle}, or must be run alone
      */
-    boolean add(Call call, String author, Reply reply) throws IOException {
-        List<Work.Key> keys = new ArrayList<>(1);
-        call.keys(key -> keys.add(Work.Key.of(call.table(), key)));
-        if (keys.size() > 1 && new HashSet<>(keys).size() < keys.size()) {
+    boolean add(Call call) throws IOException {
+        Request request = call.request();
+        if (!tables.isReady(call.table()) || request.size() > COMMAND_WORDS_MAX || request.bytes() > COMMAND_BYTES_MAX) {
             return false;
         }
-        Group group = groups.isEmpty() ? null : groups.get(groups.size() - 1);
-        if (group == null || group.commit != null || !Collections.disjoint(group.keys, keys)) {
-            submit();
-            group = new Group(author, runner.terms(), reply.size());
-            groups.add(group);
+        client.store().check(call.table(), true);
+        // The reply must not run out of memory after the keys were changed.
+        reply.reserve(Reply.OK_LENGTH);
+        Group last = groups.isEmpty() ? null : groups.get(groups.size() - 1);
+        Group group = last;
+        if (group == null) {
+            from = reply.size();
+            group = new Group(new Keyspace(runner.terms(), null, null));
+        } else if (!group.takes(call)) {
+            if (group.doubtful) {
+                return false;
+            }
+            submit(group);
+            group = new Group(new Keyspace(runner.terms(), null, null));
         }
-        call.run(new BatchKeys(call.table(), group.terms, group.batch), reply);
+        call.run(group.keys, reply);
         group.calls.add(call);
-        group.keys.addAll(keys);
-        for (int i = 1; i < call.request().size(); i++) {
-            group.bytes += call.request().at(i).length;
-        }
-        if (group.calls.size() >= CALLS_MAX || group.bytes >= BYTES_MAX) {
-            submit();
+        boolean expires = !call.is("mset") && request.size() > 3;
+        group.doubtful |= expires || tables.hasUniqueIndex(call.table()) || client.store().waitsForMembers();
+        if (group != last) {
+            groups.add(group);
         }
         return true;
     }
 
-    private void submit() {
-        Group last = groups.isEmpty() ? null : groups.get(groups.size() - 1);
-        if (last == null || last.commit != null) {
-            return;
+    /** With shards, a batch of several clients would need two-phase commit, which costs more than gathering saves. */
+    private CompletableFuture<?> submit(Group group) {
+        if (group.ended == null) {
+            GuardedStore store = client.store();
+            CompletableFuture<?> commit = store.waitsForMembers()
+                    ? store.write(Gathering.put(group.keys, new WriteBatch()), turns)
+                    : gathering.add(group.keys, client, group.doubtful);
+            group.ended = commit.handle((done, failure) -> failure);
         }
-        if (last.calls.isEmpty()) {
-            // Its only command was refused.
-            groups.remove(last);
-            return;
-        }
-        last.commit = gathering.add(last.batch, last.keys, last.author, last.bytes);
+        return group.ended;
     }
 
     /** Commits everything. The future completes when the replies say what has become of it, and never fails. */
-    CompletableFuture<@Nullable Void> settle(Reply reply) {
-        submit();
-        if (groups.isEmpty()) {
-            return CompletableFuture.completedFuture(null);
-        }
+    CompletableFuture<?> settle() {
         CompletableFuture<?>[] commits = new CompletableFuture<?>[groups.size()];
-        Arrays.setAll(commits, i -> Objects.requireNonNull(groups.get(i).commit));
-        CompletableFuture<?> all = CompletableFuture.allOf(commits);
-        return all.handle((done, failure) -> failure)
-                .thenCompose(failure -> failure == null ? settled() : corrected(reply));
+        Arrays.setAll(commits, i -> submit(groups.get(i)));
+        return CompletableFuture.allOf(commits).thenCompose(all -> answer());
     }
 
-    private CompletableFuture<@Nullable Void> settled() {
-        groups.clear();
-        return CompletableFuture.completedFuture(null);
-    }
-
-    /**
-     * Replaces the replies to commands that failed. A value that had expired before its commit was refused, and its
-     * command is run again, together with all later ones, so that the last one wins.
-     */
-    private CompletableFuture<@Nullable Void> corrected(Reply reply) {
-        List<Group> all = new ArrayList<>(groups);
-        groups.clear();
-        Deque<byte[]> replies = new ArrayDeque<>();
-        for (int i = all.size() - 1; i >= 0; i--) {
-            replies.push(reply.cut(all.get(i).from));
+    /** Replaces the replies if a batch has failed. */
+    private CompletableFuture<Boolean> answer() {
+        int lastWritten = -1;
+        boolean failed = false;
+        for (int i = 0; i < groups.size(); i++) {
+            Throwable failure = groups.get(i).failure();
+            failed |= failure != null;
+            lastWritten = failure != null && isRefusal(failure) ? lastWritten : i;
         }
-        CompletableFuture<@Nullable Void> corrected = CompletableFuture.completedFuture(null);
-        boolean again = false;
-        for (Group group : all) {
-            Throwable failure = group.failure();
-            byte[] said = replies.pop();
-            again |= failure instanceof RefusedException;
-            if (again) {
-                for (Call call : group.calls) {
-                    corrected = corrected.thenCompose(before -> runner.run(Work.of(call, group.author), reply, turns));
-                }
-            } else if (failure == null) {
-                corrected = corrected.thenRun(() -> reply.raw(said));
-            } else {
-                String text = Failures.text(failure);
-                corrected = corrected.thenRun(() -> group.calls.forEach(call -> reply.error(text)));
+        CompletableFuture<Boolean> answered = CompletableFuture.completedFuture(true);
+        if (failed) {
+            reply.truncate(from);
+        }
+        for (int i = 0; failed && i < groups.size(); i++) {
+            Throwable failure = groups.get(i).failure();
+            boolean again = i > lastWritten;
+            for (Call call : groups.get(i).calls) {
+                answered = answered.thenComposeAsync(before -> answer(call, failure, again), turns);
             }
         }
-        return corrected;
+        groups.clear();
+        return answered;
+    }
+
+    /** Whether nothing was written, and the cause may be a single command, perhaps of another client. */
+    private static boolean isRefusal(Throwable failure) {
+        ErrorCode code = ErrorCode.of(failure);
+        return Task.cause(failure) instanceof RefusedException || code == ErrorCode.INVALID || code == ErrorCode.FORBIDDEN;
+    }
+
+    private CompletableFuture<Boolean> answer(Call call, @Nullable Throwable failure, boolean again) {
+        int begin = reply.size();
+        CompletableFuture<?> outcome = again
+                ? runner.run(call)
+                : failure == null ? Task.now(reply::ok) : CompletableFuture.failedFuture(failure);
+        return outcome.handle((done, refusal) -> {
+            if (refusal != null) {
+                reply.truncate(begin);
+                reply.error(client.explain(call.command().name(), refusal));
+            }
+            return true;
+        });
     }
 }

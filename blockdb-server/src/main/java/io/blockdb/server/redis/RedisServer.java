@@ -2,12 +2,13 @@ package io.blockdb.server.redis;
 
 import io.blockdb.server.config.FileHandles;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.Answers;
-import io.blockdb.server.http.TlsContext;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.net.Answers;
+import io.blockdb.server.net.TlsContext;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -53,11 +54,6 @@ public final class RedisServer implements AutoCloseable {
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
     private static final int ACCEPT_QUEUE = 1024;
 
-    /** The fraction of the heap that large commands and replies may take. */
-    private static final int HEAP_SHARE = 8;
-
-    private static final long MEMORY_MIN = 64 << 20;
-
     private final Server server;
     private final ServerConnector connector;
     private final Factory factory;
@@ -95,6 +91,7 @@ public final class RedisServer implements AutoCloseable {
             @Nullable Certificates certificates,
             Node node,
             Gate gate,
+            MemoryBudget memory,
             Metrics metrics,
             String version,
             Function<String, CompletableFuture<?>> joins)
@@ -128,7 +125,7 @@ public final class RedisServer implements AutoCloseable {
                     + config.redis().port() + " for the Redis protocol (redis.port): " + e.getMessage());
         }
         RedisServer redis = new RedisServer(connector, tls, config, version, joins);
-        redis.serve(node, gate, metrics);
+        redis.serve(node, gate, memory, metrics);
         Factory factory = redis.factory;
         connector.setConnectionFactories(
                 tls == null
@@ -149,36 +146,23 @@ public final class RedisServer implements AutoCloseable {
     }
 
     /** Serves a node from now on. Clients of the previous one are disconnected after their current command. */
-    public void serve(Node node, Gate gate, Metrics metrics) {
-        int connectionsMax = FileHandles.of(config).redisConnections();
-        // Commands that take long leave threads for the others.
-        Executor workers =
-                new Answers(server.getThreadPool(), Math.max(1, config.server().threadsMax() / 2));
-        RedisTables tables = new RedisTables(node);
-        KeyCommands keys = new KeyCommands(
-                new ScanCursors(node),
-                config.limits().pageEntries(),
-                config.server().requestTimeout().toNanos());
-        Map<String, Command> commands = new ServerCommands(
-                        node, version, connector.getLocalPort(), connectionsMax, joins)
+    public void serve(Node node, Gate gate, MemoryBudget memory, Metrics metrics) {
+        InfoCommand info = new InfoCommand(
+                version, port(), FileHandles.of(config).redisConnections(), factory.open::size, factory.ids::get);
+        Map<String, Command> commands = new ServerCommands(info, joins)
                 .with(List.of(
                         StringCommands.all(),
                         ExpiryCommands.all(),
-                        keys.all(),
+                        new KeyCommands(config.limits().pageEntries()).all(),
                         SessionCommands.all(),
                         MessageCommands.all()));
         LongAdder received = new LongAdder();
+        // Commands that take long leave threads for the others.
+        int threads = config.server().threadsMax();
+        Executor workers = new Answers(server.getThreadPool(), Math.max(1, threads / 2));
+        Executor scanners = new Answers(server.getThreadPool(), Math.max(1, threads / 4));
         Services services = new Services(
-                node,
-                gate,
-                config.limits(),
-                tables,
-                new Runner(node, tables, workers, config.limits().valueSize()),
-                new Channels(),
-                new Memory(Math.max(MEMORY_MIN, Runtime.getRuntime().maxMemory() / HEAP_SHARE)),
-                commands,
-                workers,
-                received);
+                node, gate, config, new RedisTables(), new Channels(), memory, commands, workers, scanners, received);
         metrics.counter("blockdb_redis_commands", "Commands of Redis clients.", received::sum);
         metrics.gauge(
                 "blockdb_redis_connections",
@@ -232,7 +216,6 @@ public final class RedisServer implements AutoCloseable {
 
         synchronized void use(Services services) {
             current = services;
-            gatherings.clear();
             open.forEach(Connection::endSoon);
         }
 
@@ -245,9 +228,9 @@ public final class RedisServer implements AutoCloseable {
                 source = remote.getAddress().getHostAddress();
                 address = (source.contains(":") ? "[" + source + "]" : source) + ":" + remote.getPort();
             }
-            Client client = new Client(services.gate(), ids.incrementAndGet(), address, source);
+            Client client = new Client(services, ids.incrementAndGet(), address, source);
             Gathering gathering = gatherings.computeIfAbsent(
-                    Place.selectorOf(endPoint), selector -> new Gathering(services.node(), selector));
+                    Place.selectorOf(endPoint), Gathering::new);
             Connection connection = new Connection(services, endPoint, client, gathering, answers);
             open.add(connection);
             connection.addEventListener(new org.eclipse.jetty.io.Connection.Listener() {

@@ -1,7 +1,11 @@
 package io.blockdb.server.redis;
 
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.StoreException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The bytes that a client gets, in the version of the protocol that it has chosen.
@@ -9,20 +13,22 @@ import java.util.Arrays;
  * <p>Threading: one thread at a time.
  */
 final class Reply {
+    /** The bytes of {@link #ok}. */
+    static final int OK_LENGTH = 5;
+
     /** What an idle connection keeps. */
     private static final int KEPT = 256;
 
     /** Replies up to this many bytes are not counted: the number of connections limits them. */
-    private static final int SMALL = 64 << 10;
+    private static final int SMALL = 4 << 10;
 
-    private final Memory memory;
-    private int counted;
+    private final MemoryBudget.Account memory;
     private byte[] bytes = new byte[KEPT];
     private int size;
     private int protocol = 2;
 
-    /** @param memory what large replies take together */
-    Reply(Memory memory) {
+    /** @param memory counts large replies */
+    Reply(MemoryBudget.Account memory) {
         this.memory = memory;
     }
 
@@ -51,9 +57,20 @@ final class Reply {
         return rest;
     }
 
-    /** Whether an error begins at this place. */
-    boolean isErrorAt(int place) {
-        return place < size && bytes[place] == '-';
+    /** Appends a part of what was {@link #cut}. It says what was committed, so it never fails for lack of memory. */
+    void restore(byte[] cut, int from, int to) {
+        grow(to - from, true);
+        System.arraycopy(cut, from, bytes, size, to - from);
+        size += to - from;
+    }
+
+    /** Lets {@code head} write a few bytes, and moves them to an earlier place. */
+    void insert(int place, Runnable head) {
+        int end = size;
+        head.run();
+        byte[] written = Arrays.copyOfRange(bytes, end, size);
+        System.arraycopy(bytes, place, bytes, place + written.length, end - place);
+        System.arraycopy(written, 0, bytes, place, written.length);
     }
 
     /** Whether an array begins at this place. */
@@ -70,44 +87,37 @@ final class Reply {
     void clear() {
         if (bytes.length > SMALL) {
             bytes = new byte[KEPT];
-            memory.give(counted);
-            counted = 0;
+            memory.close();
         }
         size = 0;
     }
 
-    private void reserve(int more) {
+    /**
+     * Makes room for more bytes.
+     *
+     * @throws StoreException if the server has no memory for them
+     */
+    void reserve(int more) {
+        grow(more, false);
+    }
+
+    private void grow(int more, boolean always) {
         if (bytes.length - size >= more) {
             return;
         }
         long length = Math.max((long) size + more, 2L * bytes.length);
-        if (length > SMALL) {
-            int added = (int) Math.min(Integer.MAX_VALUE, length - counted);
-            if (length > Integer.MAX_VALUE - 8 || !memory.take(added)) {
-                throw new CommandException("ERR there is not enough memory for such a large answer now:"
-                        + " ask for less at once, for example with SCAN");
+        if (length > SMALL && (length > Integer.MAX_VALUE - 8 || !memory.tryTake(length - memory.held()))) {
+            if (!always) {
+                throw new StoreException(
+                        ErrorCode.BUSY,
+                        "there is not enough memory for such a large answer now: ask for less at once, for example with SCAN");
             }
-            counted += added;
+            length = (long) size + more + SMALL;
         }
         bytes = Arrays.copyOf(bytes, (int) length);
     }
 
-    /** An empty reply in the same version of the protocol, for elements whose number is not known yet. */
-    Reply part() {
-        Reply part = new Reply(memory);
-        part.protocol = protocol;
-        return part;
-    }
-
-    /** Appends what another reply has. */
-    Reply take(Reply part) {
-        reserve(part.size);
-        System.arraycopy(part.bytes, 0, bytes, size, part.size);
-        size += part.size;
-        return this;
-    }
-
-    Reply raw(byte[] encoded) {
+    private Reply raw(byte[] encoded) {
         reserve(encoded.length);
         System.arraycopy(encoded, 0, bytes, size, encoded.length);
         size += encoded.length;
@@ -149,6 +159,7 @@ final class Reply {
     /** An error: a code in capital letters, and what is wrong. */
     Reply error(String text) {
         byte[] utf8 = text.replace('\r', ' ').replace('\n', ' ').getBytes(StandardCharsets.UTF_8);
+        grow(utf8.length + 3, true);
         line('-', new String(utf8, StandardCharsets.ISO_8859_1));
         return this;
     }
@@ -170,6 +181,11 @@ final class Reply {
 
     Reply bulk(String text) {
         return bulk(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** A value, or {@link #none} for null. */
+    Reply value(byte @Nullable [] value) {
+        return value == null ? none() : bulk(value);
     }
 
     /** A long text for people. */

@@ -1,7 +1,10 @@
 package io.blockdb.server.redis;
 
-import java.nio.charset.StandardCharsets;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 
 /**
@@ -10,19 +13,29 @@ import java.util.Locale;
  * <p>Threading: immutable. The arrays are not copied.
  */
 final class Request {
+    /** What a word takes in memory beside its bytes. */
+    static final int WORD_OVERHEAD = 32;
+
     private static final int DIGITS_MAX = 20;
+    private static final int SHOWN_MAX = 128;
 
     private final byte[][] words;
     private final String name;
+    private final long bytes;
 
     /** @param words at least one */
     Request(byte[][] words) {
         this.words = words;
-        this.name = latin(words[0]).toLowerCase(Locale.ROOT);
+        this.name = new String(words[0], 0, Math.min(words[0].length, SHOWN_MAX), ISO_8859_1).toLowerCase(Locale.ROOT);
+        long sum = 0;
+        for (byte[] word : words) {
+            sum += word.length;
+        }
+        this.bytes = sum;
     }
 
     private static String latin(byte[] bytes) {
-        return new String(bytes, StandardCharsets.ISO_8859_1);
+        return new String(bytes, ISO_8859_1);
     }
 
     /** The name in lower case. */
@@ -33,6 +46,21 @@ final class Request {
     /** Number of words, including the name. */
     int size() {
         return words.length;
+    }
+
+    /** The bytes of all words. */
+    long bytes() {
+        return bytes;
+    }
+
+    /** About how many bytes of memory it takes, with the objects that hold it. */
+    long memory() {
+        return bytes + (long) WORD_OVERHEAD * (words.length + 4);
+    }
+
+    /** The beginning of a word, for an error reply. */
+    String shown(int index) {
+        return new String(words[index], 0, Math.min(words[index].length, SHOWN_MAX), UTF_8);
     }
 
     /** A word; the name is word 0. */
@@ -47,7 +75,7 @@ final class Request {
 
     /** A word as text. */
     String text(int index) {
-        return new String(words[index], StandardCharsets.UTF_8);
+        return new String(words[index], UTF_8);
     }
 
     /** Whether a word is this one, in upper or lower case. */
@@ -56,8 +84,8 @@ final class Request {
     }
 
     /** The words from an index on. */
-    byte[][] from(int index) {
-        return Arrays.copyOfRange(words, index, words.length);
+    List<byte[]> from(int index) {
+        return Arrays.asList(words).subList(index, words.length);
     }
 
     /**

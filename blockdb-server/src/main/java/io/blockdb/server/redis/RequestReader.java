@@ -15,8 +15,8 @@ final class RequestReader {
     /** The longest line: a typed command, or the head of an array or a string. */
     static final int LINE_MAX = 64 << 10;
 
-    /** The most words of a command, which is enough for the largest batch. */
-    static final int WORDS_MAX = 32_768;
+    /** The most words of a command. */
+    static final int WORDS_MAX = 1 << 20;
 
     /** What a client may send before it has authenticated. */
     private static final int EARLY_WORDS_MAX = 10;
@@ -32,7 +32,7 @@ final class RequestReader {
     /** Whether {@link #source} belongs to the caller, who will use it for other connections. */
     private boolean borrowed;
 
-    private final List<byte[]> words = new ArrayList<>(4);
+    private List<byte[]> words = new ArrayList<>(4);
     /** Words of the current array that are missing; 0: there is no current array. */
     private int missing;
     /** Length of the next word; -1: not read yet. */
@@ -87,12 +87,20 @@ final class RequestReader {
             at = 0;
             end = 0;
             borrowed = false;
-        } else if (borrowed) {
+        } else if (borrowed || (at > LINE_MAX && at > end - at)) {
             source = Arrays.copyOfRange(source, at, end);
             end -= at;
             at = 0;
             borrowed = false;
         }
+    }
+
+    /** Drops what is left. */
+    void clear() {
+        at = end;
+        words = new ArrayList<>(0);
+        bytes = 0;
+        keep();
     }
 
     /** Whether a command has begun that is not complete. */
@@ -102,7 +110,7 @@ final class RequestReader {
 
     /** Bytes of memory that the incomplete command takes. */
     long held() {
-        return source.length + bytes;
+        return source.length + bytes + (long) Request.WORD_OVERHEAD * words.size();
     }
 
     /**
@@ -149,7 +157,7 @@ final class RequestReader {
             }
             if (--missing == 0) {
                 Request complete = new Request(words.toArray(new byte[0][]));
-                words.clear();
+                words = new ArrayList<>(4);
                 bytes = 0;
                 return complete;
             }

@@ -1,270 +1,281 @@
 package io.blockdb.server.redis;
 
-import io.blockdb.db.BlockDb;
-import io.blockdb.db.ConflictException;
-import io.blockdb.db.ErasedException;
-import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
-import io.blockdb.db.Snapshot;
-import io.blockdb.db.Transaction;
-import io.blockdb.locks.DeadlockException;
-import io.blockdb.proof.EntryLeaf;
-import io.blockdb.server.node.Node;
-import io.blockdb.server.node.UnavailableException;
+import io.blockdb.service.At;
 import io.blockdb.service.Consistency;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.Moment;
+import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs commands that read and change keys. What writes runs in a transaction, and again if somebody else was faster.
+ * Runs the commands of one client that read and change keys. What writes runs in a transaction, and again if somebody
+ * else was faster.
  *
- * <p>Threading: any thread. No thread waits for a commit or a lock.
+ * <p>Threading: as {@link Session}. No thread waits for a commit or a lock.
  */
 final class Runner {
+    static final CompletableFuture<?> DONE = CompletableFuture.completedFuture(true);
+
     private static final int ATTEMPTS_MAX = 100;
-    private static final CompletableFuture<@Nullable Void> DONE = CompletableFuture.completedFuture(null);
 
-    private final Node node;
-    private final RedisTables tables;
-    private final Executor workers;
+    /** A batch has each deleted key twice, as a write and as a condition. */
+    private static final int DELETED_BYTES_MAX = 3 << 20;
 
-    private final int valueMax;
+    /** A value that has expired before its commit is refused. In the next attempt, the key is deleted instead. */
+    private static final Set<RefusedException.Reason> REPEATED = EnumSet.of(
+            RefusedException.Reason.CONDITION_FAILED,
+            RefusedException.Reason.EXPIRED,
+            RefusedException.Reason.LOCKED,
+            RefusedException.Reason.TRANSACTION_ENDED);
 
-    /**
-     * @param workers runs what takes long
-     * @param valueMax the most bytes of a value
-     */
-    Runner(Node node, RedisTables tables, Executor workers, int valueMax) {
-        this.valueMax = valueMax;
-        this.node = node;
-        this.tables = tables;
-        this.workers = workers;
+    private final Services services;
+    private final Client client;
+    private final Reply reply;
+    private final Turns turns;
+    private final MemoryBudget.Account memory;
+
+    /** The present. It counts the value that was read last; the reply counts those before. */
+    private final At now;
+
+    /** Whether this member has everything that was acknowledged before the client sent its last bytes. */
+    private boolean current;
+
+    /** What the last command has read. Further reads that came with it can use the same. */
+    private @Nullable Moment shared;
+
+    Runner(Services services, Client client, Reply reply, Turns turns) {
+        this.services = services;
+        this.client = client;
+        this.reply = reply;
+        this.turns = turns;
+        MemoryBudget.Account account = services.memory().forRequest();
+        this.memory = account;
+        this.now = At.NOW.announcing(length -> {
+            account.close();
+            account.take(length, "this value");
+        });
     }
 
-    /** Completes once everything that was acknowledged before can be read here. */
-    CompletableFuture<@Nullable Void> current() throws IOException {
-        return node.awaitCurrent(Consistency.LINEARIZABLE, 0).thenApply(current -> null);
+    /** Called when the client has sent more. */
+    void received() {
+        current = false;
+        shared = null;
+    }
+
+    /** Lets the next read see what has happened since the last one. */
+    void readAgain() {
+        shared = null;
     }
 
     /** What holds for a command that is run now for the first time. */
     Keyspace.Terms terms() throws IOException {
-        long now = now(node.database());
-        return new Keyspace.Terms(now, now, valueMax);
+        long millis = millis();
+        return new Keyspace.Terms(
+                millis, millis, services.limits().valueSize(), services.deadline(), memory, client.store());
     }
 
-    private static long now(BlockDb db) {
-        return db.expiryAfter(Duration.ZERO) / 1_000;
+    private long millis() throws IOException {
+        return client.store().expiryAfter(Duration.ZERO) / 1_000;
     }
 
-    /**
-     * Runs commands on what this server has, which must be {@link #current}. The future completes when their reply is complete; it never fails, because a failure is a reply
-     * too.
-     *
-     * @param session runs what uses the reply
-     */
-    CompletableFuture<@Nullable Void> run(Work work, Reply reply, Executor session) {
-        int begin = reply.size();
-        long openings = node.openings();
-        CompletableFuture<@Nullable Void> ended = begin(work, reply, session);
-        return ended == DONE
-                ? DONE
-                : ended.exceptionally(failure -> {
-                    reply.truncate(begin);
-                    reply.error(Failures.text(node.openings() == openings ? failure : reopened(failure)));
-                    return null;
-                });
+    /** Runs commands. The future completes when their reply is complete. If it fails, so far as it is written is void. */
+    CompletableFuture<?> run(Work work) {
+        long openings = services.node().openings();
+        CompletableFuture<?> ended = Task.start(() -> start(work, terms()).thenApply(done -> true));
+        if (ended.isDone() && !ended.isCompletedExceptionally()) {
+            memory.close();
+            return DONE;
+        }
+        return ended.whenComplete((done, failure) -> memory.close())
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        services.node().openings() == openings ? failure : reopened(Task.cause(failure))));
     }
 
     /** The failure of a command during which the database was closed, to be opened again. */
-    private static Throwable reopened(Throwable thrown) {
-        Throwable failure = Failures.cause(thrown);
-        boolean known = failure instanceof OutcomeUnknownException || failure instanceof RefusedException;
-        return !known && (failure instanceof IOException || failure instanceof IllegalStateException)
-                ? new UnavailableException("the database was reopened during this command: repeat it")
+    private static Throwable reopened(Throwable failure) {
+        return ErrorCode.of(failure) != ErrorCode.OUTCOME_UNKNOWN
+                        && (failure instanceof IOException || failure instanceof IllegalStateException)
+                ? new StoreException(ErrorCode.UNAVAILABLE, "the database was reopened during this command: repeat it")
                 : failure;
     }
 
-    private CompletableFuture<@Nullable Void> begin(Work work, Reply reply, Executor session) {
-        boolean slow = false;
+    private CompletableFuture<?> start(Work work, Keyspace.Terms terms) throws IOException {
+        boolean waits = terms.store().waitsForMembers();
         for (Call call : work.calls()) {
-            slow |= call.command().kind() == Command.Kind.SCAN || (call.writes() && !tables.isReady(call.table()));
+            waits |= call.writes() && !services.tables().isReady(call.target());
         }
-        return slow
-                ? DONE.thenComposeAsync(begun -> prepared(work, reply, session), workers)
-                : first(work, reply, session);
-    }
-
-    private CompletableFuture<@Nullable Void> prepared(Work work, Reply reply, Executor session) {
-        try {
-            for (Call call : work.calls()) {
-                if (call.writes()) {
-                    tables.prepare(call.table(), work.author());
-                }
-            }
-        } catch (IOException | RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
+        if (!waits && !work.isLong()) {
+            return work.writes() ? attempt(work, terms, turns, 1) : read(work, terms, turns);
         }
-        return first(work, reply, session);
-    }
-
-    private CompletableFuture<@Nullable Void> first(Work work, Reply reply, Executor session) {
-        try {
-            if (!work.writes()) {
-                read(work, reply);
-                return DONE;
-            }
-            return attempt(work, reply, session, terms().received(), 1);
-        } catch (IOException | RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-    }
-
-    /** Continues at once if a future is done, else in an executor. */
-    private static <T extends @Nullable Object> CompletableFuture<@Nullable Void> then(
-            CompletableFuture<T> future, Function<T, CompletableFuture<@Nullable Void>> next, Executor later) {
-        return future.isDone() ? future.thenCompose(next) : future.thenComposeAsync(next, later);
-    }
-
-    private void read(Work work, Reply reply) throws IOException {
-        BlockDb db = node.database();
-        Snapshot snapshot = db.snapshot();
-        Keyspace.Terms terms = terms();
-        if (work.together() && isChanged(work.watched(), key -> snapshot.find(key.table(), key.bytes()))) {
-            reply.noArray();
-            return;
-        }
-        if (work.together()) {
-            reply.array(work.calls().size());
-        }
-        for (Call call : work.calls()) {
-            each(work, call, new StoredKeys(call.table(), terms, snapshot), reply);
-        }
-    }
-
-    private interface Lookup {
-        @Nullable
-        Revision find(Work.Key key) throws IOException;
-    }
-
-    private static boolean isChanged(Map<Work.Key, Long> watched, Lookup lookup) throws IOException {
-        for (Map.Entry<Work.Key, Long> each : watched.entrySet()) {
-            Revision now = lookup.find(each.getKey());
-            if (each.getValue() != (now == null ? -1 : now.sequence())) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Runs one command. In a group, a refusal is its reply, and the others take effect. */
-    private static void each(Work work, Call call, Keyspace keys, Reply reply) throws IOException {
-        int begin = reply.size();
-        try {
-            call.run(keys, reply);
-        } catch (CommandException e) {
-            if (!work.together()) {
-                throw e;
-            }
-            reply.truncate(begin);
-            reply.error(String.valueOf(e.getMessage()));
-        }
-    }
-
-    private CompletableFuture<@Nullable Void> attempt(
-            Work work, Reply reply, Executor session, long received, int number) throws IOException {
-        int begin = reply.size();
-        BlockDb db = node.database();
-        Transaction transaction = db.begin().author(work.author());
-        List<Work.Key> written = work.written();
-        CompletableFuture<@Nullable Void> locked;
-        try {
-            locked = lock(transaction, written.iterator());
-        } catch (RuntimeException e) {
-            locked = CompletableFuture.failedFuture(e);
-        }
-        boolean waited = !locked.isDone();
-        return then(
-                        locked,
-                        ready -> {
-                            try {
-                                if (waited) {
-                                    renew(transaction, written.get(0));
-                                }
-                                run(work, new Keyspace.Terms(received, now(db), valueMax), transaction, reply);
-                                return node.commit(transaction, session).thenApply(commit -> null);
-                            } catch (IOException | RuntimeException e) {
-                                return CompletableFuture.failedFuture(e);
-                            }
-                        },
-                        session)
-                .exceptionallyCompose(thrown -> {
-                    transaction.close();
-                    Throwable failure = Failures.cause(thrown);
-                    if (number == ATTEMPTS_MAX || !canRepeat(failure)) {
-                        return CompletableFuture.failedFuture(failure);
+        Executor threads = work.scans() ? services.scanners() : services.workers();
+        return Task.later(threads, () -> {
+                    for (Call call : work.calls()) {
+                        if (call.writes()) {
+                            services.tables().prepare(call.target(), client.store());
+                        }
                     }
-                    reply.truncate(begin);
-                    try {
-                        return attempt(work, reply, session, received, number + 1);
-                    } catch (IOException | RuntimeException e) {
-                        return CompletableFuture.failedFuture(e);
-                    }
-                });
+                    return work.writes() ? attempt(work, terms, threads, 1) : read(work, terms, threads);
+                })
+                .thenCompose(running -> running);
     }
 
-    /** A value that has expired before its commit is refused. In the next attempt, the key is deleted instead. */
+    /** Continues at once if a future is done, and otherwise in an executor. */
+    private static <T extends @Nullable Object> CompletableFuture<Boolean> then(
+            CompletableFuture<T> first, Executor threads, Task<CompletableFuture<?>> next) {
+        return Task.after(first, threads, () -> next.run().thenApply(done -> true));
+    }
+
+    /** A member of a cluster asks the leader once for all commands that came together. */
+    private Consistency consistency() {
+        return current && !client.store().waitsForMembers() ? Consistency.EVENTUAL : Consistency.LINEARIZABLE;
+    }
+
+    private CompletableFuture<?> read(Work work, Keyspace.Terms terms, Executor threads) throws IOException {
+        boolean single = work.places() == null;
+        if (single && shared != null) {
+            run(work, new Keyspace(terms, shared, null));
+            return DONE;
+        }
+        At at = now.consistency(consistency(), 0);
+        boolean spread = terms.store().waitsForMembers();
+        if (spread && single && !work.isLong()) {
+            Call call = work.calls().get(0);
+            int behind = call.command().lastKey() == 1 ? 2 : call.request().size();
+            List<byte[]> keys = call.request().from(1).subList(0, behind - 1).stream()
+                    .filter(key -> Key.isPossible(key.length))
+                    .toList();
+            at = keys.isEmpty() ? at : at.only(call.table(), keys);
+        }
+        CompletableFuture<Moment> fixed = client.store().read(at);
+        return then(fixed, threads, () -> {
+            current = true;
+            shared = single && !spread ? fixed.join() : null;
+            run(work, new Keyspace(terms, fixed.join(), null));
+            return DONE;
+        });
+    }
+
+    private CompletableFuture<Boolean> attempt(Work work, Keyspace.Terms first, Executor threads, int number) {
+        int begin = reply.size();
+        Iterator<Key> written = work.written().iterator();
+        CompletableFuture<Tx> begun = client.store().begin(new Tx.Options(null, "", false, consistency()));
+        return then(begun, threads, () -> {
+            current = true;
+            Tx transaction = begun.join();
+            return then(lock(transaction, written, threads), threads, () -> commit(work, first, transaction, threads))
+                    .exceptionallyCompose(failure -> {
+                        transaction.rollback();
+                        if (number == ATTEMPTS_MAX || !canRepeat(Task.cause(failure))) {
+                            return CompletableFuture.failedFuture(failure);
+                        }
+                        reply.truncate(begin);
+                        memory.close();
+                        return Task.later(threads, () -> attempt(work, first, threads, number + 1))
+                                .thenCompose(next -> next);
+                    });
+        });
+    }
+
     private static boolean canRepeat(Throwable failure) {
-        return failure instanceof ConflictException
-                || failure instanceof DeadlockException
-                || (failure instanceof RefusedException refused && refused.reason() == RefusedException.Reason.EXPIRED);
+        return ErrorCode.of(failure) == ErrorCode.DEADLOCK
+                || (failure instanceof RefusedException refused && REPEATED.contains(refused.reason()));
     }
 
-    private static CompletableFuture<@Nullable Void> lock(Transaction transaction, Iterator<Work.Key> keys) {
+    private static CompletableFuture<?> lock(Tx transaction, Iterator<Key> keys, Executor threads) {
         while (keys.hasNext()) {
-            Work.Key key = keys.next();
-            if (key.latin().isEmpty() || key.latin().length() > EntryLeaf.KEY_LENGTH_MAX) {
-                continue;
-            }
-            CompletableFuture<Void> granted = transaction.lockAsync(key.table(), key.bytes());
+            Key key = keys.next();
+            CompletableFuture<Void> granted = transaction.lock(key.table(), key.bytes(), threads);
             if (!granted.isDone() || granted.isCompletedExceptionally()) {
-                return granted.thenCompose(next -> lock(transaction, keys));
+                return then(granted, threads, () -> lock(transaction, keys, threads));
             }
         }
         return DONE;
     }
 
-    /** Lets a transaction that has waited for locks see what others have written meanwhile. */
-    private static void renew(Transaction transaction, Work.Key locked) throws IOException {
-        try {
-            byte[] unused = transaction.getForUpdate(locked.table(), locked.bytes());
-        } catch (ErasedException e) {
-            // The command decides what that means.
-        }
+    /** With shards, only the commit shows that the reads fit together. So it also follows if nothing was changed. */
+    private CompletableFuture<?> commit(Work work, Keyspace.Terms first, Tx transaction, Executor threads)
+            throws IOException {
+        Keyspace.Terms terms = new Keyspace.Terms(
+                first.received(), millis(), first.valueMax(), first.deadline(), memory, first.store());
+        Keyspace keys = new Keyspace(terms, null, transaction);
+        run(work, keys);
+        keys.flush(transaction);
+        return transaction.commit(List.of(), threads);
     }
 
-    private static void run(Work work, Keyspace.Terms terms, Transaction transaction, Reply reply) throws IOException {
-        if (work.together()) {
-            if (isChanged(work.watched(), key -> transaction.find(key.table(), key.bytes()))) {
+    /** In a transaction, the refusal of a command is its reply, and the others take effect. */
+    private void run(Work work, Keyspace keys) throws IOException {
+        int[] places = work.places();
+        if (places == null) {
+            work.calls().get(0).run(keys, reply);
+            return;
+        }
+        for (Map.Entry<Key, Long> watched : work.watched().entrySet()) {
+            keys.use(watched.getKey().table());
+            Revision newest = keys.find(watched.getKey().bytes());
+            if (watched.getValue() != (newest == null ? -1 : newest.sequence())) {
                 reply.noArray();
                 return;
             }
-            reply.array(work.calls().size());
         }
-        for (Call call : work.calls()) {
-            Transaction.Savepoint before = transaction.savepoint();
-            int size = reply.size();
-            each(work, call, new TransactionKeys(call.table(), terms, transaction), reply);
-            if (work.together() && reply.isErrorAt(size)) {
-                transaction.rollbackTo(before);
+        reply.array(places.length);
+        for (int i = 0; i < places.length; i++) {
+            keys.terms().deadline().run();
+            places[i] = reply.size();
+            Call call = work.calls().get(i);
+            try {
+                if (call.command().isData()) {
+                    call.run(keys, reply);
+                }
+            } catch (CommandException e) {
+                reply.truncate(places[i]);
+                reply.error(String.valueOf(e.getMessage()));
             }
         }
+    }
+
+    /** Runs a single command. A {@code DEL} of more keys than a batch holds becomes several batches. */
+    CompletableFuture<?> run(Call call) {
+        Request request = call.request();
+        boolean large = request.size() > Work.KEYS_MAX + 1 || request.bytes() > DELETED_BYTES_MAX;
+        return large && (call.is("del") || call.is("unlink")) ? delete(call, 1, 0) : run(Work.of(call));
+    }
+
+    private CompletableFuture<Boolean> delete(Call call, int from, long before) {
+        Request request = call.request();
+        if (from == request.size()) {
+            reply.integer(before);
+            return CompletableFuture.completedFuture(true);
+        }
+        List<byte[]> words = new ArrayList<>(List.of(request.at(0)));
+        for (long bytes = 0; from + words.size() <= request.size() && words.size() <= Work.KEYS_MAX / 2 && bytes < DELETED_BYTES_MAX; ) {
+            byte[] key = request.at(from + words.size() - 1);
+            words.add(key);
+            bytes += key.length;
+        }
+        int[] deleted = {0};
+        Command piece = call.command().doing((keys, part, unused) -> deleted[0] = KeyCommands.delete(keys, part));
+        return run(Work.of(new Call(piece, new Request(words.toArray(byte[][]::new)), call.table())))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        before == 0
+                                ? failure
+                                : new CommandException(client.explain(request.name(), failure) + " (" + before
+                                        + " of its keys were deleted before)")))
+                .thenComposeAsync(done -> delete(call, from + words.size() - 1, before + deleted[0]), turns);
     }
 }

@@ -1,21 +1,23 @@
 package io.blockdb.server.redis;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.blockdb.server.config.Peer;
-import io.blockdb.server.node.ClusterStatus;
-import io.blockdb.server.node.Node;
-import io.blockdb.server.security.ForbiddenException;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The commands about the server. */
 final class ServerCommands {
@@ -37,20 +39,17 @@ final class ServerCommands {
             "restore", "a value comes into the ledger only by a write",
             "migrate", "use blockdb-cli export and import");
 
-    private final Node node;
-    private final String version;
+    private final InfoCommand info;
     private final Function<String, CompletableFuture<?>> joins;
-    private final int port;
-    private final int connectionsMax;
     private final Map<String, Command> commands = new TreeMap<>();
 
-    ServerCommands(
-            Node node, String version, int port, int connectionsMax, Function<String, CompletableFuture<?>> joins) {
+    ServerCommands(InfoCommand info, Function<String, CompletableFuture<?>> joins) {
+        this.info = info;
         this.joins = joins;
-        this.node = node;
-        this.version = version;
-        this.port = port;
-        this.connectionsMax = connectionsMax;
+    }
+
+    static boolean isRefused(String command) {
+        return REFUSED.containsKey(command);
     }
 
     /** All commands by name: those of this class and others. */
@@ -59,7 +58,8 @@ final class ServerCommands {
         others.forEach(all::addAll);
         all.add(Command.control("command", -1, this::command, "Lists the commands."));
         all.add(Command.control("config", -2, this::config, "Shows settings under Redis' names."));
-        all.add(Command.slow("info", -1, this::info, "Tells about the server."));
+        all.add(Command.slow("info", -1, info::run, "Tells about the server."));
+        all.add(Command.control("time", 1, ServerCommands::time, "Returns the server's time."));
         all.add(Command.slow("clusterjoin", 2, this::join, "Lets this server join a cluster."));
         REFUSED.forEach((name, reason) -> all.add(Command.control(
                 name,
@@ -69,7 +69,7 @@ final class ServerCommands {
                 },
                 "Is refused: " + reason + ".")));
         all.forEach(command -> commands.put(command.name(), command));
-        return commands;
+        return new HashMap<>(commands);
     }
 
     private void command(Session session, Request request, Reply reply) {
@@ -79,10 +79,9 @@ final class ServerCommands {
         } else if (request.is(1, "COUNT") && request.size() == 2) {
             reply.integer(commands.size());
         } else if (request.is(1, "INFO")) {
-            List<String> named = named(request);
+            List<@Nullable Command> named = named(request);
             reply.array(named.size());
-            for (String name : named) {
-                Command command = commands.get(name);
+            for (Command command : named) {
                 if (command == null) {
                     reply.noArray();
                 } else {
@@ -91,7 +90,6 @@ final class ServerCommands {
             }
         } else if (request.is(1, "DOCS")) {
             List<Command> known = named(request).stream()
-                    .map(commands::get)
                     .filter(Objects::nonNull)
                     .toList();
             reply.map(known.size());
@@ -105,15 +103,13 @@ final class ServerCommands {
         }
     }
 
-    private List<String> named(Request request) {
-        if (request.size() == 2) {
-            return List.copyOf(commands.keySet());
-        }
-        List<String> names = new ArrayList<>();
+    /** The commands that a request names, or all. An unknown one is null. */
+    private List<@Nullable Command> named(Request request) {
+        List<@Nullable Command> named = new ArrayList<>(request.size() == 2 ? commands.values() : List.of());
         for (int i = 2; i < request.size(); i++) {
-            names.add(request.latin(i).toLowerCase(Locale.ROOT));
+            named.add(commands.get(request.shown(i).toLowerCase(Locale.ROOT)));
         }
-        return names;
+        return named;
     }
 
     private static void describe(Command command, Reply reply) {
@@ -130,7 +126,7 @@ final class ServerCommands {
 
     private void config(Session session, Request request, Reply reply) {
         if (!request.is(1, "GET")) {
-            throw new CommandException("ERR CONFIG " + request.text(1).toUpperCase(Locale.ROOT)
+            throw new CommandException("ERR CONFIG " + request.shown(1).toUpperCase(Locale.ROOT)
                     + " is refused: settings are changed in the server's settings file");
         }
         if (request.size() < 3) {
@@ -140,97 +136,30 @@ final class ServerCommands {
         known.put("appendfsync", "always");
         known.put("appendonly", "yes");
         known.put("databases", Integer.toString(RedisTables.COUNT));
-        known.put("maxclients", Integer.toString(connectionsMax));
+        known.put("maxclients", Integer.toString(info.connectionsMax()));
         known.put("maxmemory", "0");
         known.put("maxmemory-policy", "noeviction");
-        known.put("port", Integer.toString(port));
+        known.put("port", Integer.toString(info.port()));
         known.put("save", "");
         known.put("timeout", "0");
-        List<Glob> patterns = List.of(request.from(2)).stream().map(Glob::new).toList();
-        known.keySet().removeIf(name -> patterns.stream().noneMatch(pattern -> pattern.matches(bytes(name))));
+        Set<String> unnamed = new HashSet<>(known.keySet());
+        for (byte[] word : request.from(2)) {
+            Glob pattern = new Glob(word);
+            unnamed.removeIf(name -> pattern.matches(name.getBytes(US_ASCII), steps -> {}));
+        }
+        known.keySet().removeAll(unnamed);
         reply.map(known.size());
         known.forEach((name, value) -> reply.bulk(name).bulk(value));
     }
 
-    private static byte[] bytes(String name) {
-        return name.getBytes(StandardCharsets.US_ASCII);
+    /** The clock that decides when keys expire. */
+    private static void time(Session session, Request request, Reply reply) throws IOException {
+        long micros = session.client().store().expiryAfter(Duration.ZERO);
+        reply.array(2).bulk(Long.toString(micros / 1_000_000)).bulk(Long.toString(micros % 1_000_000));
     }
 
-    private void info(Session session, Request request, Reply reply) throws IOException {
-        Map<String, Map<String, Object>> sections = new LinkedHashMap<>();
-        long upSeconds = ManagementFactory.getRuntimeMXBean().getUptime() / 1_000;
-        sections.put(
-                "Server",
-                fields(
-                        "redis_version", REDIS_VERSION,
-                        "blockdb_version", version,
-                        "redis_mode", "standalone",
-                        "process_id", ProcessHandle.current().pid(),
-                        "tcp_port", port,
-                        "uptime_in_seconds", upSeconds));
-        ClusterStatus cluster = node.cluster();
-        sections.put(
-                "Ledger",
-                fields(
-                        "ledger_id", node.ledgerId(),
-                        "height", cluster.height(),
-                        "head_hash", cluster.headHash(),
-                        "state", node.status().state()));
-        sections.put("Clients", fields("maxclients", connectionsMax));
-        sections.put(
-                "Replication",
-                fields(
-                        "role",
-                        "master",
-                        "node_id",
-                        node.nodeId(),
-                        "leader_id",
-                        node.leaderId(),
-                        "connected_slaves",
-                        0));
-        sections.put(
-                "Cluster",
-                fields("cluster_enabled", 0, "members", cluster.members().size()));
-        StringBuilder text = new StringBuilder();
-        sections.forEach((name, values) -> {
-            if (request.size() == 1 || isNamed(request, name)) {
-                text.append(text.isEmpty() ? "" : "\r\n")
-                        .append("# ")
-                        .append(name)
-                        .append("\r\n");
-                values.forEach((field, value) ->
-                        text.append(field).append(':').append(value).append("\r\n"));
-            }
-        });
-        reply.text(text.toString());
-    }
-
-    private static boolean isNamed(Request request, String section) {
-        for (int i = 1; i < request.size(); i++) {
-            if (request.is(i, section)
-                    || request.is(i, "all")
-                    || request.is(i, "default")
-                    || request.is(i, "everything")) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private static Map<String, Object> fields(Object... namesAndValues) {
-        Map<String, Object> fields = new LinkedHashMap<>();
-        for (int i = 0; i < namesAndValues.length; i += 2) {
-            fields.put((String) namesAndValues[i], namesAndValues[i + 1]);
-        }
-        return fields;
-    }
-
-    private void join(Session session, Request request, Reply reply) {
-        try {
-            session.client().caller().requireAdmin();
-        } catch (ForbiddenException e) {
-            throw session.client().refuse("clusterjoin", e);
-        }
+    private void join(Session session, Request request, Reply reply) throws IOException {
+        String unusedAdmin = session.client().guard().confirmAdmin();
         String address = request.text(1);
         if (!Peer.isAddress(address)) {
             throw new CommandException("ERR expected the HTTP address of a member as host:port, such as 10.0.0.1:8080");

@@ -3,6 +3,8 @@ package io.blockdb.server.redis;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
+import io.blockdb.service.Deadline;
+import io.blockdb.service.MemoryBudget;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
@@ -10,25 +12,34 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * What all clients share.
  *
- * @param node the database that is served
+ * @param node says how the server is; the data is behind the gate
  * @param gate authenticates clients
- * @param limits what a client can make the server store, read or wait for
+ * @param config the settings
  * @param tables the tables of the numbered databases
- * @param runner runs what reads and changes keys
  * @param channels passes on messages
- * @param memory what large commands and replies take together
+ * @param memory what the clients of all protocols may take together
  * @param commands all commands by name
- * @param workers runs what takes long
+ * @param workers runs what waits
+ * @param scanners runs what may compute until its deadline, so that it cannot take all workers
  * @param received counts commands
  */
 record Services(
         Node node,
         Gate gate,
-        ServerConfig.Limits limits,
+        ServerConfig config,
         RedisTables tables,
-        Runner runner,
         Channels channels,
-        Memory memory,
+        MemoryBudget memory,
         Map<String, Command> commands,
         Executor workers,
-        LongAdder received) {}
+        Executor scanners,
+        LongAdder received) {
+    ServerConfig.Limits limits() {
+        return config.limits();
+    }
+
+    /** The deadline of a command that begins now. */
+    Deadline deadline() {
+        return new Deadline(config.server().requestTimeout());
+    }
+}

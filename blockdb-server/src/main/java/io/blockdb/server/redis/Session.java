@@ -1,37 +1,34 @@
 package io.blockdb.server.redis;
 
 import io.blockdb.base.TableName;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Deadline;
+import io.blockdb.service.Task;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the server knows about one client, and what this client may do.
+ * Runs the commands of one client, in order, and holds what they leave behind.
  *
  * <p>Threading: the turns of the connection, or the thread that runs a command for it.
  */
 final class Session {
     private static final Logger LOG = LoggerFactory.getLogger(Session.class);
-    private static final int SUBSCRIPTIONS_MAX = 10_000;
-    private static final CompletableFuture<@Nullable Void> DONE = CompletableFuture.completedFuture(null);
+
+    /** A larger command would hold up the other clients of a selector. */
+    private static final int QUICK_BYTES = 64 << 10;
 
     /** Commands for a client that has not authenticated. */
     private static final Set<String> OPEN = Set.of("auth", "hello", "quit", "reset");
 
     /** Commands that {@code MULTI} does not put off. */
     private static final Set<String> NOT_QUEUED = Set.of("exec", "discard", "multi", "watch", "quit", "reset");
-
-    /** Other commands that may run between {@code MULTI} and {@code EXEC}. */
-    private static final Set<String> QUEUED = Set.of("ping", "echo", "unwatch", "select", "publish");
 
     /** Commands for a client that waits for messages in version 2 of the protocol. */
     private static final Set<String> WITH_SUBSCRIPTIONS =
@@ -42,26 +39,15 @@ final class Session {
     private final Client client;
     private final Reply reply;
     private final Turns turns;
+    private final Runner runner;
     private final PipelinedWrites writes;
-
-    /** Whether this server is known to have all that the client may expect. */
-    private boolean current;
-
+    private final Multi multi;
+    private final Subscriber subscriber;
     private int database;
-
-    /** The commands since {@code MULTI}; null: there was none. */
-    private @Nullable List<Call> queue;
-
-    /** The database in use for the next command that is put off. */
-    private int queuedDatabase;
-
-    private int queuedBytes;
-    private boolean queueBroken;
-    private final Map<Work.Key, Long> watched = new HashMap<>(0);
 
     /**
      * @param gathering commits plain writes
-     * @param connection receives messages, and is closed when the client says so
+     * @param connection sends messages, and is closed when the client says so
      */
     Session(Services services, Client client, Reply reply, Turns turns, Gathering gathering, Connection connection) {
         this.connection = connection;
@@ -69,7 +55,10 @@ final class Session {
         this.client = client;
         this.reply = reply;
         this.turns = turns;
-        this.writes = new PipelinedWrites(gathering, services.runner(), turns);
+        this.runner = new Runner(services, client, reply, turns);
+        this.writes = new PipelinedWrites(services.tables(), client, gathering, runner, reply, turns);
+        this.multi = new Multi(services);
+        this.subscriber = new Subscriber(services, connection);
     }
 
     Services services() {
@@ -78,6 +67,14 @@ final class Session {
 
     Client client() {
         return client;
+    }
+
+    Multi multi() {
+        return multi;
+    }
+
+    Subscriber subscriber() {
+        return subscriber;
     }
 
     /** The number of the database in use. */
@@ -91,309 +88,254 @@ final class Session {
 
     /** The table that the next command uses. */
     TableName table() {
-        return RedisTables.of(queue == null ? database : queuedDatabase);
+        return multi.isOpen() ? multi.table() : RedisTables.of(database);
+    }
+
+    /** Whether the client can only get messages, because it could not tell them from replies. */
+    boolean onlyListens() {
+        return reply.protocol() == 2 && subscriber.count() > 0;
+    }
+
+    /** Called when the client has sent more. */
+    void received() {
+        runner.received();
+        client.renew();
     }
 
     /** Runs a command. The future completes when its reply is written; it never fails. */
-    CompletableFuture<@Nullable Void> run(Request request) {
+    CompletableFuture<?> run(Request request) {
         if (request.name().equals("post") || request.name().equals("host:")) {
             // A web page can have a browser send commands to this port, hidden in the body of a request.
             LOG.warn("Connection of {} closed: it sends HTTP to the port for Redis", client.address());
             quit();
-            return DONE;
+            return Runner.DONE;
         }
-        int begin = reply.size();
-        try {
-            return dispatch(request);
-        } catch (IOException | RuntimeException e) {
-            return fail(begin, e);
-        }
-    }
-
-    private CompletableFuture<@Nullable Void> fail(int begin, Throwable failure) {
-        if (!writes.isEmpty()) {
-            return writes.settle(reply).thenRun(() -> reply.error(Failures.text(failure)));
-        }
-        reply.truncate(begin);
-        reply.error(Failures.text(failure));
-        return DONE;
-    }
-
-    private CompletableFuture<@Nullable Void> dispatch(Request request) throws IOException {
         Command command = services.commands().get(request.name());
-        List<Call> queued = queue;
-        Call call;
-        try {
-            call = admit(command, request);
-        } catch (CommandException e) {
-            queueBroken = true;
-            throw request.name().equals("exec") ? aborted(e) : e;
+        if (command == null || command.kind() != Command.Kind.READ) {
+            runner.readAgain();
         }
-        if (queued != null && !NOT_QUEUED.contains(call.command().name())) {
-            put(call, queued);
-            return DONE;
+        Call call = command == null ? null : new Call(command, request, table());
+        if (call != null && isGathered(call)) {
+            return Runner.DONE;
         }
-        if (call.isBlind()
-                && services.tables().isReady(call.table())
-                && writes.add(call, client.caller().id(), reply)) {
-            return DONE;
+        if (!writes.isEmpty()) {
+            return writes.settle().thenComposeAsync(settled -> run(request).thenApply(done -> true), turns);
         }
-        return writes.isEmpty()
-                ? start(call)
-                : writes.settle(reply).thenComposeAsync(settled -> startSafely(call), turns);
-    }
-
-    private CompletableFuture<@Nullable Void> startSafely(Call call) {
+        if (!deliver()) {
+            return Runner.DONE;
+        }
         int begin = reply.size();
+        CompletableFuture<?> running;
         try {
-            return start(call);
+            running = admit(call, request);
         } catch (IOException | RuntimeException e) {
-            return fail(begin, e);
+            running = CompletableFuture.failedFuture(e);
+        }
+        return running == Runner.DONE
+                ? running
+                : running.handle((done, failure) -> {
+                    if (failure != null) {
+                        reply.truncate(begin);
+                        reply.error(client.explain(request.name(), failure));
+                    }
+                    return true;
+                });
+    }
+
+    private boolean isGathered(Call call) {
+        try {
+            return call.isBlind()
+                    && call.command().fits(call.request())
+                    && !multi.isOpen()
+                    && !onlyListens()
+                    && writes.add(call);
+        } catch (IOException | RuntimeException e) {
+            return false; // It is run alone, and gets its error after the replies before it.
         }
     }
 
-    /** Fails if the client may not run a command now. */
-    private Call admit(@Nullable Command command, Request request) throws IOException {
-        if (command == null) {
-            throw unknown(request);
+    /** Queues or starts a command, unless the client may not send it now. */
+    private CompletableFuture<?> admit(@Nullable Call call, Request request) throws IOException {
+        try {
+            if (call == null) {
+                throw unknown(request);
+            }
+            String name = call.command().name();
+            if (!call.command().fits(request)) {
+                throw Command.wrongNumber(name);
+            }
+            if (!client.isAdmitted() && !OPEN.contains(name)) {
+                client.requireLogin();
+            }
+            if (onlyListens() && !WITH_SUBSCRIPTIONS.contains(name)) {
+                throw new CommandException("ERR Can't execute '" + name + "': only (P|S)SUBSCRIBE / "
+                        + "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+            }
+            if (multi.isOpen() && !NOT_QUEUED.contains(name)) {
+                check(call);
+                multi.add(call);
+                reply.status("QUEUED");
+                return Runner.DONE;
+            }
+        } catch (IOException | RuntimeException e) {
+            multi.spoil();
+            if (request.name().equals("exec")) {
+                throw aborted(e);
+            }
+            throw e;
         }
-        command.check(request);
-        Call call = new Call(command, request, table());
-        if (!OPEN.contains(command.name()) && !client.isAdmitted()) {
-            throw new CommandException("NOAUTH Authentication required.");
+        return start(call);
+    }
+
+    /** Fails if the client lacks the rights for a command that is put off. The store checks them again when it is run. */
+    private void check(Call call) throws IOException {
+        if (call.is("publish")) {
+            client.store().check(Channels.TABLE, true);
         }
-        if (client.subscriptions() > 0 && reply.protocol() == 2 && !WITH_SUBSCRIPTIONS.contains(command.name())) {
-            throw new CommandException("ERR Can't execute '" + command.name() + "': only (P|S)SUBSCRIBE / "
-                    + "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+        if (call.writes()) {
+            client.store().check(call.target(), true);
         }
-        if (command.isData()) {
-            client.require(call);
+        if (call.command().isData() && !call.isBlind()) {
+            client.store().check(call.table(), false);
         }
-        return call;
     }
 
     /** Discards a transaction because its {@code EXEC} is refused. */
-    private CommandException aborted(CommandException refusal) {
-        queue = null;
-        watched.clear();
-        String why = String.valueOf(refusal.getMessage());
+    private CommandException aborted(Exception refusal) {
+        multi.discard();
+        String why = client.explain("exec", refusal);
         return new CommandException(
                 "EXECABORT Transaction discarded because of: " + (why.startsWith("ERR ") ? why.substring(4) : why));
     }
 
     private static CommandException unknown(Request request) {
         StringBuilder text =
-                new StringBuilder("ERR unknown command '" + shown(request.latin(0)) + "', with args beginning with: ");
+                new StringBuilder("ERR unknown command '" + request.shown(0) + "', with args beginning with: ");
         for (int i = 1; i < request.size() && text.length() < 128; i++) {
-            text.append('\'').append(shown(request.latin(i))).append("' ");
+            text.append('\'').append(request.shown(i)).append("' ");
         }
         return new CommandException(text.toString());
     }
 
-    private static String shown(String word) {
-        return word.length() > 128 ? word.substring(0, 128) : word;
-    }
-
-    private void put(Call call, List<Call> queued) {
-        Command command = call.command();
-        if (!command.isData() && !QUEUED.contains(command.name())) {
-            queueBroken = true;
-            throw new CommandException("ERR Command not allowed inside a transaction");
-        }
-        for (int i = 0; i < call.request().size(); i++) {
-            queuedBytes += call.request().at(i).length;
-        }
-        if (queued.size() >= services.limits().batchOperations()
-                || queuedBytes > services.limits().batchSize()) {
-            queueBroken = true;
-            throw new CommandException(
-                    "ERR a transaction has at most " + services.limits().batchOperations() + " commands and "
-                            + services.limits().batchSize() + " bytes (limits.batch_size)");
-        }
-        if (command.name().equals("select")) {
-            queuedDatabase = RedisTables.number(call.request(), queuedDatabase);
-        }
-        queued.add(command.isData() ? call : new Call(command.as(within(command)), call.request(), call.table()));
-        reply.status("QUEUED");
-    }
-
-    /** What a command that is not about keys does in a transaction. */
-    private Command.Data within(Command command) {
-        Command.Control control = command.control();
-        if (control == null || command.name().equals("publish")) {
-            // The message is sent after the commit.
-            return (keys, request, into) -> into.integer(services.channels().receivers(request.at(1)));
-        }
-        return (keys, request, into) -> control.run(this, request, into);
-    }
-
-    private CompletableFuture<@Nullable Void> start(Call call) throws IOException {
+    private CompletableFuture<?> start(Call call) throws IOException {
         Command command = call.command();
         if (command.isData()) {
-            return current(
-                    () -> services.runner().run(Work.of(call, client.caller().id()), reply, turns));
+            return runner.run(call);
         }
-        Command.Control control = command.control();
-        if (control == null) {
-            throw new IllegalStateException(command.name() + " does nothing");
-        }
-        if (command.name().equals("exec")) {
+        if (call.is("exec")) {
             return execute();
         }
-        if (command.kind() != Command.Kind.SLOW) {
-            control.run(this, call.request(), reply);
-            return DONE;
+        if (call.is("watch") && !multi.isOpen()) {
+            Command.Data watch = (keys, request, answer) -> {
+                multi.watch(keys, request);
+                answer.ok();
+            };
+            return runner.run(new Call(command.doing(watch), call.request(), call.table()));
+        }
+        if (call.is("publish")) {
+            // This member must know of every subscriber that has lost its right before.
+            CompletableFuture<?> current = client.guard().confirm(Consistency.LINEARIZABLE, 0);
+            return Task.after(current, turns, () -> control(call));
+        }
+        return control(call);
+    }
+
+    private CompletableFuture<Boolean> control(Call call) {
+        Task<Boolean> task = () -> {
+            Objects.requireNonNull(call.command().control()).run(this, call.request(), reply);
+            return true;
+        };
+        Executor threads = threadsFor(call);
+        return threads == turns ? Task.now(task) : Task.later(threads, task);
+    }
+
+    private Executor threadsFor(Call call) {
+        Request request = call.request();
+        if (call.is("pubsub") || (call.is("publish") && !services.channels().isQuick(request.at(1)))) {
+            return services.scanners();
+        }
+        boolean slow = call.command().kind() == Command.Kind.SLOW || request.memory() > QUICK_BYTES;
+        return slow ? services.workers() : turns;
+    }
+
+    private CompletableFuture<?> execute() {
+        if (!multi.isOpen()) {
+            throw new CommandException("ERR EXEC without MULTI");
         }
         int begin = reply.size();
-        return CompletableFuture.runAsync(
-                        () -> {
-                            try {
-                                control.run(this, call.request(), reply);
-                            } catch (IOException | RuntimeException e) {
-                                reply.truncate(begin);
-                                reply.error(Failures.text(e));
-                            }
-                        },
-                        services.workers())
-                .thenApply(done -> null);
+        return Task.start(() -> {
+                    Work work = multi.close();
+                    try {
+                        for (Call call : work.calls()) {
+                            check(call);
+                        }
+                    } catch (IOException | RuntimeException e) {
+                        throw aborted(e);
+                    }
+                    return runner.run(work).thenCompose(done -> {
+                        boolean complete = !reply.isArrayAt(begin)
+                                || work.calls().stream().allMatch(call -> call.command().isData());
+                        return complete
+                                ? CompletableFuture.completedFuture(true)
+                                : Task.later(services.workers(), () -> runOthers(work));
+                    });
+                })
+                .whenComplete((done, failure) -> multi.discard());
+    }
+
+    /** Runs the commands of a committed transaction that are not about keys, and puts their replies in their places. */
+    private boolean runOthers(Work work) {
+        int[] places = Objects.requireNonNull(work.places());
+        byte[] ofKeys = reply.cut(places[0]);
+        Deadline deadline = services.deadline();
+        for (int i = 0; i < places.length; i++) {
+            Call call = work.calls().get(i);
+            Command.Control control = call.command().control();
+            int begin = reply.size();
+            try {
+                if (control == null) {
+                    reply.restore(ofKeys, places[i] - places[0], i + 1 < places.length ? places[i + 1] - places[0] : ofKeys.length);
+                } else {
+                    deadline.run();
+                    control.run(this, call.request(), reply);
+                }
+            } catch (IOException | RuntimeException e) {
+                reply.truncate(begin);
+                reply.error(client.explain(call.command().name(), e));
+            }
+        }
+        return true;
     }
 
     /** Commits what is under way, so that its replies can be sent. */
-    CompletableFuture<@Nullable Void> settle() {
-        return writes.isEmpty() ? DONE : writes.settle(reply);
-    }
-
-    /** Begins to put off commands. */
-    void begin() {
-        if (queue != null) {
-            throw new CommandException("ERR MULTI calls can not be nested");
-        }
-        queue = new ArrayList<>();
-        queuedDatabase = database;
-        queuedBytes = 0;
-        queueBroken = false;
-    }
-
-    /** Forgets what was put off. */
-    void discard() {
-        if (queue == null) {
-            throw new CommandException("ERR DISCARD without MULTI");
-        }
-        queue = null;
-        watched.clear();
+    CompletableFuture<?> settle() {
+        runner.readAgain();
+        return writes.isEmpty() ? Runner.DONE : writes.settle();
     }
 
     /**
-     * Does something when this server has everything that was acknowledged before the client sent its last bytes. A
-     * member of a cluster asks for that once, also if these bytes are many commands.
+     * Adds the messages that have arrived to the reply. The right to get them is checked after they were published. If
+     * it is gone, the connection ends, and this returns false.
      */
-    private CompletableFuture<@Nullable Void> current(Supplier<CompletableFuture<@Nullable Void>> next)
-            throws IOException {
-        if (current) {
-            return next.get();
+    boolean deliver() {
+        if (!subscriber.hasMessages()) {
+            return true;
         }
-        CompletableFuture<@Nullable Void> awaited = services.runner().current();
-        if (awaited.isDone() && !awaited.isCompletedExceptionally()) {
-            current = true;
-            return next.get();
-        }
-        return awaited.handleAsync((done, failure) -> failure, turns).thenCompose(failure -> {
-            if (failure != null) {
-                reply.error(Failures.text(failure));
-                return DONE;
-            }
-            current = true;
-            return next.get();
-        });
-    }
-
-    /** Called when the client has sent more. */
-    void received() {
-        current = false;
-    }
-
-    private CompletableFuture<@Nullable Void> execute() throws IOException {
-        List<Call> calls = queue;
-        if (calls == null) {
-            throw new CommandException("ERR EXEC without MULTI");
-        }
-        Map<Work.Key, Long> unchanged = Map.copyOf(watched);
-        queue = null;
-        watched.clear();
-        if (queueBroken) {
-            throw new CommandException("EXECABORT Transaction discarded because of previous errors.");
-        }
-        Work work =
-                new Work(List.copyOf(calls), true, unchanged, client.caller().id());
         int begin = reply.size();
-        return current(() -> services.runner().run(work, reply, turns)).thenApply(done -> {
-            if (reply.isArrayAt(begin)) {
-                publish(calls);
-            }
-            return null;
-        });
-    }
-
-    /** Sends the messages of a transaction, once it is committed. */
-    private void publish(List<Call> calls) {
-        for (Call call : calls) {
-            if (call.command().name().equals("publish")) {
-                int unused = services.channels()
-                        .publish(call.request().at(1), call.request().at(2));
-            }
+        try {
+            subscriber.deliver(reply, () -> {
+                client.renew();
+                client.store().check(Channels.TABLE, false);
+                return true;
+            });
+            return true;
+        } catch (IOException | RuntimeException e) {
+            subscriber.clear();
+            reply.truncate(begin);
+            reply.error(client.explain("subscribe", e));
+            quit();
+            return false;
         }
-    }
-
-    /** Lets the next {@code EXEC} do nothing if a key has another revision then. */
-    void watch(byte[] key, long sequence) {
-        if (queue != null) {
-            throw new CommandException("ERR WATCH inside MULTI is not allowed");
-        }
-        if (watched.size() >= services.limits().batchOperations()) {
-            throw new CommandException(
-                    "ERR a client watches at most " + services.limits().batchOperations() + " keys");
-        }
-        watched.putIfAbsent(Work.Key.of(table(), key), sequence);
-    }
-
-    void unwatch() {
-        watched.clear();
-    }
-
-    /** Listens to a channel. */
-    void subscribe(String channel) {
-        checkSubscriptions();
-        client.channels().add(channel);
-        services.channels().subscribe(channel, connection);
-    }
-
-    /** Listens to all channels whose names match a pattern. */
-    void subscribePattern(String pattern) {
-        checkSubscriptions();
-        client.patterns().add(pattern);
-        services.channels().subscribePattern(pattern, connection);
-    }
-
-    private void checkSubscriptions() {
-        if (client.subscriptions() >= SUBSCRIPTIONS_MAX) {
-            throw new CommandException("ERR a client has at most " + SUBSCRIPTIONS_MAX + " subscriptions");
-        }
-    }
-
-    void unsubscribe(String channel) {
-        client.channels().remove(channel);
-        services.channels().unsubscribe(channel, connection);
-    }
-
-    void unsubscribePattern(String pattern) {
-        client.patterns().remove(pattern);
-        services.channels().unsubscribePattern(pattern, connection);
-    }
-
-    /** Ends all subscriptions. */
-    void unsubscribe() {
-        List.copyOf(client.channels()).forEach(this::unsubscribe);
-        List.copyOf(client.patterns()).forEach(this::unsubscribePattern);
     }
 
     /** Closes the connection when the replies are sent. */
@@ -401,18 +343,12 @@ final class Session {
         connection.end();
     }
 
-    /** As after connecting. */
+    /** As after connecting. It then holds no memory of the budget. */
     void reset() {
-        unsubscribe();
+        subscriber.clear();
         client.logout();
-        queue = null;
-        watched.clear();
+        multi.discard();
         database = 0;
         reply.protocol(2);
-    }
-
-    @Override
-    public String toString() {
-        return String.format(Locale.ROOT, "client %d, database %d", client.id(), database);
     }
 }

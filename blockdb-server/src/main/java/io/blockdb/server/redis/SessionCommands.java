@@ -1,6 +1,5 @@
 package io.blockdb.server.redis;
 
-import io.blockdb.db.Revision;
 import java.io.IOException;
 import java.util.List;
 
@@ -38,7 +37,7 @@ final class SessionCommands {
                         "multi",
                         1,
                         (session, request, reply) -> {
-                            session.begin();
+                            session.multi().open(session.table());
                             reply.ok();
                         },
                         "Begins a transaction."),
@@ -47,16 +46,19 @@ final class SessionCommands {
                         "discard",
                         1,
                         (session, request, reply) -> {
-                            session.discard();
+                            if (!session.multi().isOpen()) {
+                                throw new CommandException("ERR DISCARD without MULTI");
+                            }
+                            session.multi().discard();
                             reply.ok();
                         },
                         "Discards a transaction."),
-                Command.slow("watch", -2, SessionCommands::watch, "Lets the next transaction fail if a key changes."),
+                new Command("watch", -2, Command.Kind.READ, 1, -1, 1, null, SessionCommands::watch, "Lets the next transaction fail if a key changes."),
                 Command.control(
                         "unwatch",
                         1,
                         (session, request, reply) -> {
-                            session.unwatch();
+                            session.multi().unwatch();
                             reply.ok();
                         },
                         "Forgets the watched keys."));
@@ -66,7 +68,7 @@ final class SessionCommands {
         if (request.size() > 2) {
             throw Command.wrongNumber("ping");
         }
-        if (reply.protocol() == 2 && session.client().subscriptions() > 0) {
+        if (session.onlyListens()) {
             reply.array(2).bulk("pong").bulk(request.size() == 2 ? request.at(1) : new byte[0]);
         } else if (request.size() == 2) {
             reply.bulk(request.at(1));
@@ -76,11 +78,7 @@ final class SessionCommands {
     }
 
     private static void select(Session session, Request request, Reply reply) {
-        long number = request.number(1);
-        if (number < 0 || number >= RedisTables.COUNT) {
-            throw new CommandException("ERR DB index is out of range");
-        }
-        session.select((int) number);
+        session.select(RedisTables.number(request, 1));
         reply.ok();
     }
 
@@ -111,7 +109,7 @@ final class SessionCommands {
             } else if (request.is(at, "SETNAME") && left >= 1) {
                 name = request.latin(++at);
             } else {
-                throw new CommandException("ERR Syntax error in HELLO option '" + request.text(at) + "'");
+                throw new CommandException("ERR Syntax error in HELLO option '" + request.shown(at) + "'");
             }
         }
         if (!session.client().isAdmitted()) {
@@ -121,7 +119,7 @@ final class SessionCommands {
                             + " protocol version at the same time");
         }
         if (name != null) {
-            session.client().name(name);
+            session.client().label("name", name);
         }
         reply.protocol(protocol);
         reply.map(7);
@@ -134,15 +132,8 @@ final class SessionCommands {
         reply.bulk("modules").array(0);
     }
 
-    private static void watch(Session session, Request request, Reply reply) throws IOException {
-        session.services().runner().current().join();
-        for (int i = 1; i < request.size(); i++) {
-            byte[] key = request.at(i);
-            Revision revision = key.length == 0
-                    ? null
-                    : session.services().node().database().find(session.table(), key);
-            session.watch(key, revision == null ? -1 : revision.sequence());
-        }
-        reply.ok();
+    /** Outside a transaction, {@link Session} lets it read the keys. */
+    private static void watch(Session session, Request request, Reply reply) {
+        throw new CommandException("ERR WATCH inside MULTI is not allowed");
     }
 }

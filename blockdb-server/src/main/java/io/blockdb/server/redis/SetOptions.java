@@ -1,20 +1,20 @@
 package io.blockdb.server.redis;
 
 /**
- * The options of {@code SET}.
+ * The options of {@code SET} and {@code GETEX}.
  *
  * @param ifAbsent set only an absent key ({@code NX})
  * @param ifPresent set only a present key ({@code XX})
  * @param get return the old value
- * @param keepsExpiry keep the time at which the key expires
- * @param expiry when the key expires, in milliseconds since the Unix epoch; -1: never
+ * @param withoutTime whether {@code KEEPTTL} or {@code PERSIST} stands in the place of a time
+ * @param time index of the word that names the unit of the time, such as {@code EX}; 0: there is none
  */
-record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean keepsExpiry, long expiry) {
-    private static final SetOptions NONE = new SetOptions(false, false, false, false, -1);
+record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean withoutTime, int time) {
+    private static final SetOptions NONE = new SetOptions(false, false, false, false, 0);
 
     /** Whether nothing has to be read. */
     boolean isBlind() {
-        return !(ifAbsent || ifPresent || get || keepsExpiry);
+        return !(ifAbsent || ifPresent || get || withoutTime);
     }
 
     /** Whether a request is one for which nothing has to be read. */
@@ -27,16 +27,25 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean keep
         return true;
     }
 
-    static SetOptions parse(Request request, Keyspace.Terms terms) {
-        if (request.size() == 3) {
-            return NONE;
+    static SetOptions ofSet(Request request) {
+        return request.size() == 3 ? NONE : parse(request, 3, "KEEPTTL");
+    }
+
+    static SetOptions ofGet(Request request) {
+        SetOptions options = parse(request, 2, "PERSIST");
+        if (options.ifAbsent || options.ifPresent || options.get) {
+            throw CommandException.syntax();
         }
+        return options;
+    }
+
+    private static SetOptions parse(Request request, int from, String noTime) {
         boolean nx = false;
         boolean xx = false;
         boolean get = false;
-        boolean keep = false;
+        boolean without = false;
         int time = 0;
-        for (int i = 3; i < request.size(); i++) {
+        for (int i = from; i < request.size(); i++) {
             boolean more = i + 1 < request.size();
             if (request.is(i, "NX") && !xx) {
                 nx = true;
@@ -44,20 +53,15 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean keep
                 xx = true;
             } else if (request.is(i, "GET")) {
                 get = true;
-            } else if (request.is(i, "KEEPTTL") && time == 0) {
-                keep = true;
-            } else if (unit(request, i) > 0 && more && !keep && (time == 0 || request.is(i, request.latin(time)))) {
+            } else if (request.is(i, noTime) && time == 0) {
+                without = true;
+            } else if (unit(request, i) > 0 && more && !without && (time == 0 || request.is(i, request.latin(time)))) {
                 time = i++;
             } else {
                 throw CommandException.syntax();
             }
         }
-        long expiry = -1;
-        if (time > 0) {
-            boolean absolute = request.at(time).length == 4;
-            expiry = expiry(request, time + 1, unit(request, time), absolute ? 0 : terms.received());
-        }
-        return new SetOptions(nx, xx, get, keep, expiry);
+        return new SetOptions(nx, xx, get, without, time);
     }
 
     private static long unit(Request request, int index) {
@@ -67,10 +71,16 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean keep
         return request.is(index, "PX") || request.is(index, "PXAT") ? 1 : 0;
     }
 
+    /** When the key expires, in milliseconds since the Unix epoch; -1: never. */
+    long expiry(Request request, Keyspace.Terms terms) {
+        boolean absolute = request.at(time).length == 4;
+        return time == 0 ? -1 : expiry(request, time + 1, unit(request, time), absolute ? 0 : terms.received());
+    }
+
     /** The time that a positive number of units after {@code from} gives. */
     static long expiry(Request request, int index, long unitMillis, long from) {
         long number = request.number(index);
-        if (number <= 0 || number > (ExpiryCommands.MILLIS_MAX - from) / unitMillis) {
+        if (number <= 0 || number > (Long.MAX_VALUE - from) / unitMillis) {
             throw new CommandException("ERR invalid expire time in '" + request.name() + "' command");
         }
         return from + number * unitMillis;

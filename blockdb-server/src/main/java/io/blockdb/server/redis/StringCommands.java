@@ -1,199 +1,249 @@
 package io.blockdb.server.redis;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.blockdb.db.Revision;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The commands that read and change values. */
 final class StringCommands {
     private static final byte[] EMPTY = {};
 
+    /** Redis refuses longer numbers, and those beyond the range of its {@code long double}. */
+    private static final int DECIMAL_LENGTH_MAX = 5 << 10;
+
+    private static final int EXPONENT_MAX = 4_932;
+
+    /** As many digits after the point as Redis shows. */
+    private static final int DECIMAL_PLACES = 17;
+
     private StringCommands() {}
 
     static List<Command> all() {
+        Command.Data get = (keys, request, reply) -> reply.value(keys.get(request.at(1)));
+        Command.Data length = (keys, request, reply) -> reply.integer(orEmpty(keys.find(request.at(1))).length);
         return List.of(
-                Command.write("set", -3, 1, 1, 1, StringCommands::set, "Sets the value of a key."),
-                Command.write("setnx", 3, 1, 1, 1, StringCommands::setIfAbsent, "Sets the value of an absent key."),
-                Command.write(
-                        "setex",
-                        4,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> setFor(keys, request, reply, 1_000),
-                        "Sets a value that expires after some seconds."),
-                Command.write(
-                        "psetex",
-                        4,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> setFor(keys, request, reply, 1),
-                        "Sets a value that expires after some milliseconds."),
-                Command.write("getset", 3, 1, 1, 1, StringCommands::getAndSet, "Sets a value and returns the old one."),
-                Command.write(
-                        "getdel", 2, 1, 1, 1, StringCommands::getAndDelete, "Returns a value and deletes the key."),
-                Command.write("mset", -3, 1, -1, 2, StringCommands::setMany, "Sets the values of several keys."),
-                Command.write(
-                        "incr",
-                        2,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> add(keys, request, reply, 1),
-                        "Adds one to a number."),
-                Command.write(
-                        "decr",
-                        2,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> add(keys, request, reply, -1),
-                        "Subtracts one from a number."),
-                Command.write(
-                        "incrby",
-                        3,
-                        1,
-                        1,
-                        1,
-                        (keys, request, reply) -> add(keys, request, reply, request.number(2)),
-                        "Adds to a number."),
-                Command.write("decrby", 3, 1, 1, 1, StringCommands::subtract, "Subtracts from a number."),
-                Command.write("append", 3, 1, 1, 1, StringCommands::append, "Appends to a value."),
-                Command.read("get", 2, 1, 1, StringCommands::get, "Returns the value of a key."),
-                Command.read("mget", -2, 1, -1, StringCommands::getMany, "Returns the values of several keys."),
-                Command.read("strlen", 2, 1, 1, StringCommands::length, "Returns the length of a value."));
+                Command.write("set", -3, StringCommands::set, "Sets the value of a key."),
+                Command.write("setnx", 3, StringCommands::setIfAbsent, "Sets the value of an absent key."),
+                Command.write("setex", 4, setFor(1_000), "Sets a value that expires after some seconds."),
+                Command.write("psetex", 4, setFor(1), "Sets a value that expires after some milliseconds."),
+                Command.write("getset", 3, StringCommands::getAndSet, "Sets a value and returns the old one."),
+                Command.write("getdel", 2, StringCommands::getAndDelete, "Returns a value and deletes the key."),
+                Command.write("getex", -2, StringCommands::getAndExpire, "Returns a value and sets when it expires."),
+                Command.write("mset", -3, StringCommands::setMany, "Sets the values of several keys.").keysTo(-1, 2),
+                Command.write("msetnx", -3, StringCommands::setIfAbsent, "Sets several keys if all are absent.").keysTo(-1, 2),
+                Command.write("incr", 2, add(request -> 1), "Adds one to a number."),
+                Command.write("decr", 2, add(request -> -1), "Subtracts one from a number."),
+                Command.write("incrby", 3, add(request -> request.number(2)), "Adds to a number."),
+                Command.write("decrby", 3, add(StringCommands::negated), "Subtracts from a number."),
+                Command.write("incrbyfloat", 3, StringCommands::addDecimal, "Adds to a number with a fraction."),
+                Command.write("append", 3, StringCommands::append, "Appends to a value."),
+                Command.write("setrange", 4, StringCommands::setRange, "Overwrites a part of a value."),
+                Command.read("get", 2, get, "Returns the value of a key."),
+                Command.read("getrange", 4, StringCommands::getRange, "Returns a part of a value."),
+                Command.read("mget", -2, StringCommands::getMany, "Returns the values of several keys.").keysTo(-1, 1),
+                Command.read("strlen", 2, length, "Returns the length of a value."));
     }
 
-    private static void get(Keyspace keys, Request request, Reply reply) throws IOException {
-        answer(keys.get(request.at(1)), reply);
-    }
-
-    private static void answer(byte @Nullable [] value, Reply reply) {
-        if (value == null) {
-            reply.none();
-        } else {
-            reply.bulk(value);
-        }
+    private static byte[] orEmpty(@Nullable Revision revision) {
+        return Objects.requireNonNullElse(Keyspace.value(revision), EMPTY);
     }
 
     private static void getMany(Keyspace keys, Request request, Reply reply) throws IOException {
         reply.array(request.size() - 1);
-        for (int i = 1; i < request.size(); i++) {
-            answer(keys.get(request.at(i)), reply);
+        for (byte[] key : request.from(1)) {
+            reply.value(keys.get(key));
         }
     }
 
-    private static void length(Keyspace keys, Request request, Reply reply) throws IOException {
-        byte[] value = keys.get(request.at(1));
-        reply.integer(value == null ? 0 : value.length);
+    private static void getRange(Keyspace keys, Request request, Reply reply) throws IOException {
+        long first = request.number(2);
+        long last = request.number(3);
+        byte[] value = orEmpty(keys.find(request.at(1)));
+        long from = Math.max(0, first < 0 ? value.length + first : first);
+        long to = Math.min(value.length - 1L, Math.max(0, last < 0 ? value.length + last : last));
+        boolean empty = from > to || (first < 0 && first > last);
+        reply.bulk(empty ? EMPTY : Arrays.copyOfRange(value, (int) from, (int) to + 1));
     }
 
     private static void set(Keyspace keys, Request request, Reply reply) throws IOException {
-        SetOptions options = SetOptions.parse(request, keys.terms());
+        SetOptions options = SetOptions.ofSet(request);
+        long expiry = options.expiry(request, keys.terms());
         byte[] key = request.at(1);
-        if (options.isBlind()) {
-            keys.put(key, request.at(2), options.expiry());
-            reply.ok();
-            return;
-        }
-        Revision before = keys.find(key);
+        Revision before = options.isBlind() ? null : keys.find(key);
         byte[] old = options.get() ? Keyspace.value(before) : null;
         boolean sets = before == null ? !options.ifPresent() : !options.ifAbsent();
         if (sets) {
-            keys.put(key, request.at(2), options.keepsExpiry() ? Keyspace.expiryMillis(before) : options.expiry());
+            keys.put(key, request.at(2), options.withoutTime() ? Keyspace.expiryMillis(before) : expiry);
         }
-        if (options.get()) {
-            answer(old, reply);
-        } else if (sets) {
-            reply.ok();
+        if (options.get() || !sets) {
+            reply.value(old);
         } else {
-            reply.none();
+            reply.ok();
         }
     }
 
-    private static void setIfAbsent(Keyspace keys, Request request, Reply reply) throws IOException {
-        boolean absent = keys.find(request.at(1)) == null;
-        if (absent) {
-            keys.put(request.at(1), request.at(2), -1);
-        }
-        reply.integer(absent ? 1 : 0);
-    }
-
-    private static void setFor(Keyspace keys, Request request, Reply reply, long unitMillis) throws IOException {
-        keys.put(
-                request.at(1),
-                request.at(3),
-                SetOptions.expiry(request, 2, unitMillis, keys.terms().received()));
-        reply.ok();
+    private static Command.Data setFor(long unitMillis) {
+        return (keys, request, reply) -> {
+            keys.put(request.at(1), request.at(3), SetOptions.expiry(request, 2, unitMillis, keys.terms().received()));
+            reply.ok();
+        };
     }
 
     private static void getAndSet(Keyspace keys, Request request, Reply reply) throws IOException {
-        byte[] old = keys.get(request.at(1));
+        reply.value(keys.get(request.at(1)));
         keys.put(request.at(1), request.at(2), -1);
-        answer(old, reply);
     }
 
     private static void getAndDelete(Keyspace keys, Request request, Reply reply) throws IOException {
-        byte[] old = keys.get(request.at(1));
-        if (old != null) {
-            keys.remove(request.at(1));
+        reply.value(keys.get(request.at(1)));
+        keys.delete(request.at(1));
+    }
+
+    private static void getAndExpire(Keyspace keys, Request request, Reply reply) throws IOException {
+        SetOptions options = SetOptions.ofGet(request);
+        Revision revision = keys.find(request.at(1));
+        byte[] value = Keyspace.value(revision);
+        reply.value(value);
+        if (value != null && (options.time() > 0 || (options.withoutTime() && Keyspace.expiryMillis(revision) >= 0))) {
+            keys.put(request.at(1), value, options.expiry(request, keys.terms()));
         }
-        answer(old, reply);
     }
 
     private static void setMany(Keyspace keys, Request request, Reply reply) throws IOException {
-        if (request.size() % 2 == 0) {
-            throw Command.wrongNumber("mset");
-        }
-        for (int i = 1; i < request.size(); i += 2) {
-            Keyspace.check(request.at(i));
-        }
-        for (int i = 1; i < request.size(); i += 2) {
-            keys.put(request.at(i), request.at(i + 1), -1);
-        }
+        checkPairs(keys, request);
+        putPairs(keys, request);
         reply.ok();
     }
 
-    private static void add(Keyspace keys, Request request, Reply reply, long difference) throws IOException {
-        Revision before = keys.find(request.at(1));
-        byte[] old = Keyspace.value(before);
-        long number = old == null ? 0 : Request.number(old, CommandException.NOT_AN_INTEGER);
-        long sum;
-        try {
-            sum = Math.addExact(number, difference);
-        } catch (ArithmeticException e) {
-            throw new CommandException("ERR increment or decrement would overflow");
+    private static void setIfAbsent(Keyspace keys, Request request, Reply reply) throws IOException {
+        checkPairs(keys, request);
+        for (int i = 1; i < request.size(); i += 2) {
+            if (keys.find(request.at(i)) != null) {
+                reply.integer(0);
+                return;
+            }
         }
-        replace(keys, request.at(1), before, Long.toString(sum).getBytes(StandardCharsets.US_ASCII));
-        reply.integer(sum);
+        putPairs(keys, request);
+        reply.integer(1);
     }
 
-    private static void subtract(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void checkPairs(Keyspace keys, Request request) {
+        if (request.size() % 2 == 0) {
+            throw Command.wrongNumber(request.name());
+        }
+        for (int i = 1; i < request.size(); i += 2) {
+            keys.check(request.at(i), request.at(i + 1).length);
+        }
+    }
+
+    private static void putPairs(Keyspace keys, Request request) throws IOException {
+        for (int i = 1; i < request.size(); i += 2) {
+            keys.put(request.at(i), request.at(i + 1), -1);
+        }
+    }
+
+    private static long negated(Request request) {
         long number = request.number(2);
         if (number == Long.MIN_VALUE) {
             throw new CommandException("ERR decrement would overflow");
         }
-        add(keys, request, reply, -number);
+        return -number;
     }
 
-    /** Puts another value without changing when the key expires. */
-    private static void replace(Keyspace keys, byte[] key, @Nullable Revision before, byte[] value) throws IOException {
-        keys.put(key, value, Keyspace.expiryMillis(before));
+    private static Command.Data add(ToLongFunction<Request> amount) {
+        return (keys, request, reply) -> {
+            long difference = amount.applyAsLong(request);
+            Revision before = keys.find(request.at(1));
+            long number = before == null ? 0 : Request.number(orEmpty(before), CommandException.NOT_AN_INTEGER);
+            long sum;
+            try {
+                sum = Math.addExact(number, difference);
+            } catch (ArithmeticException e) {
+                throw new CommandException("ERR increment or decrement would overflow");
+            }
+            keys.put(request.at(1), Long.toString(sum).getBytes(US_ASCII), Keyspace.expiryMillis(before));
+            reply.integer(sum);
+        };
+    }
+
+    /** Adds in decimal, so that amounts of money stay exact. */
+    private static void addDecimal(Keyspace keys, Request request, Reply reply) throws IOException {
+        Revision before = keys.find(request.at(1));
+        BigDecimal number = before == null ? BigDecimal.ZERO : decimal(orEmpty(before));
+        BigDecimal difference = decimal(request.at(2));
+        BigDecimal sum = number == null || difference == null ? null : number.add(difference);
+        if (sum == null || !isInRange(sum.abs().max(BigDecimal.ONE))) {
+            throw new CommandException("ERR increment would produce NaN or Infinity");
+        }
+        String text = sum.setScale(DECIMAL_PLACES, RoundingMode.HALF_EVEN).toPlainString();
+        int end = text.length();
+        while (text.charAt(end - 1) == '0') {
+            end--;
+        }
+        byte[] value = text.substring(0, text.charAt(end - 1) == '.' ? end - 1 : end).getBytes(US_ASCII);
+        keys.put(request.at(1), value, Keyspace.expiryMillis(before));
+        reply.bulk(value);
+    }
+
+    /** A number in decimal; null if it is infinite. */
+    private static @Nullable BigDecimal decimal(byte[] bytes) {
+        String text = bytes.length < DECIMAL_LENGTH_MAX ? new String(bytes, ISO_8859_1) : "";
+        try {
+            BigDecimal number = new BigDecimal(text);
+            if (number.signum() == 0 || isInRange(number)) {
+                return number.signum() == 0 ? BigDecimal.ZERO : number;
+            }
+        } catch (NumberFormatException e) {
+            if (text.matches("(?i)[+-]?inf(inity)?")) {
+                return null;
+            }
+        }
+        throw new CommandException("ERR value is not a valid float");
+    }
+
+    private static boolean isInRange(BigDecimal number) {
+        return Math.abs((long) number.precision() - number.scale()) <= EXPONENT_MAX;
     }
 
     private static void append(Keyspace keys, Request request, Reply reply) throws IOException {
         Revision before = keys.find(request.at(1));
-        byte[] old = before == null ? EMPTY : Keyspace.value(before);
-        byte[] more = request.at(2);
-        byte[] value = Arrays.copyOf(old == null ? EMPTY : old, (old == null ? 0 : old.length) + more.length);
-        System.arraycopy(more, 0, value, value.length - more.length, more.length);
-        if (before == null || more.length > 0) {
-            replace(keys, request.at(1), before, value);
+        int length = orEmpty(before).length;
+        boolean changes = before == null || request.at(2).length > 0;
+        reply.integer(changes ? overwrite(keys, request.at(1), before, length, request.at(2)) : length);
+    }
+
+    private static void setRange(Keyspace keys, Request request, Reply reply) throws IOException {
+        long offset = request.number(2);
+        if (offset < 0) {
+            throw new CommandException("ERR offset is out of range");
         }
-        reply.integer(value.length);
+        Revision before = keys.find(request.at(1));
+        byte[] part = request.at(3);
+        if (part.length > 0 && offset > keys.terms().valueMax() - part.length) {
+            throw new CommandException("ERR string exceeds maximum allowed size of "
+                    + keys.terms().valueMax() + " bytes (limits.value_size)");
+        }
+        reply.integer(part.length == 0 ? orEmpty(before).length : overwrite(keys, request.at(1), before, (int) offset, part));
+    }
+
+    /** Writes into a value, which grows as needed and keeps its expiry. Returns its length. */
+    private static int overwrite(Keyspace keys, byte[] key, @Nullable Revision before, int offset, byte[] part)
+            throws IOException {
+        byte[] old = orEmpty(before);
+        int length = Math.max(old.length, offset + part.length);
+        keys.check(key, length);
+        byte[] value = Arrays.copyOf(old, length);
+        System.arraycopy(part, 0, value, offset, part.length);
+        keys.put(key, value, Keyspace.expiryMillis(before));
+        return length;
     }
 }

@@ -1,41 +1,31 @@
 package io.blockdb.server.redis;
 
-import io.blockdb.base.TableName;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Commands that take effect together: a single one, or those between {@code MULTI} and {@code EXEC}.
  *
  * @param calls the commands, in order
- * @param together whether the reply is an array with an element for each of them
  * @param watched for each key that must not have changed, the sequence of its revision, or -1 if it was absent
- * @param author who writes; empty: not known
+ * @param places null for a single command. Otherwise the reply is an array, and this receives where each element begins.
+ *     The elements of commands that are not about keys are left out
  */
-record Work(List<Call> calls, boolean together, Map<Key, Long> watched, String author) {
-    /** A key of a table. The text has one character for each byte. */
-    record Key(TableName table, String latin) implements Comparable<Key> {
-        static Key of(TableName table, byte[] key) {
-            return new Key(table, new String(key, StandardCharsets.ISO_8859_1));
-        }
+record Work(List<Call> calls, Map<Key, Long> watched, int @Nullable [] places) {
+    /** The most keys that a batch of the ledger writes. */
+    static final int KEYS_MAX = 10_000;
 
-        byte[] bytes() {
-            return latin.getBytes(StandardCharsets.ISO_8859_1);
-        }
+    /** More commands, or more words of one, would hold up the other clients of a selector. */
+    private static final int QUICK_CALLS = 16;
 
-        @Override
-        public int compareTo(Key other) {
-            int byTable = table.compareTo(other.table);
-            return byTable != 0 ? byTable : latin.compareTo(other.latin);
-        }
-    }
+    private static final int QUICK_WORDS = 1_000;
 
     /** A single command. */
-    static Work of(Call call, String author) {
-        return new Work(List.of(call), false, Map.of(), author);
+    static Work of(Call call) {
+        return new Work(List.of(call), Map.of(), null);
     }
 
     boolean writes() {
@@ -47,18 +37,31 @@ record Work(List<Call> calls, boolean together, Map<Key, Long> watched, String a
         return false;
     }
 
-    /** The keys that the commands may write, ordered, so that two clients never wait for one another. */
-    List<Key> written() {
-        if (calls.size() == 1 && calls.get(0).command().lastKey() == 1) {
-            Call only = calls.get(0);
-            return List.of(Key.of(only.table(), only.request().at(1)));
-        }
-        Map<Key, Boolean> keys = new TreeMap<>();
+    /** Whether it may keep a thread busy for long. */
+    boolean isLong() {
         for (Call call : calls) {
-            if (call.writes()) {
-                call.keys(key -> keys.put(Key.of(call.table(), key), true));
+            if (call.command().kind() == Command.Kind.SCAN || call.request().size() > QUICK_WORDS) {
+                return true;
             }
         }
-        return new ArrayList<>(keys.keySet());
+        return calls.size() > QUICK_CALLS || watched.size() > QUICK_WORDS;
+    }
+
+    boolean scans() {
+        return calls.stream().anyMatch(call -> call.command().kind() == Command.Kind.SCAN);
+    }
+
+    /** The keys that the commands may write, ordered, so that two clients never wait for one another. */
+    Set<Key> written() {
+        Set<Key> keys = new TreeSet<>();
+        for (Call call : calls) {
+            call.written(key -> {
+                if (Key.isPossible(key.latin().length()) && keys.add(key) && keys.size() > KEYS_MAX) {
+                    throw new CommandException("ERR at most " + KEYS_MAX
+                            + " keys can be written together, and nothing was written: send fewer at once");
+                }
+            });
+        }
+        return keys;
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.server.security;
 
+import io.blockdb.access.ApiToken;
 import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
 import io.blockdb.db.Principals;
@@ -188,6 +189,13 @@ public final class Gate {
                         ? byToken(header.substring(7).strip())
                         : still(node.principals(), known.id(), proof.password());
         return now != null && now.active() ? Caller.of(now, proof) : null;
+    }
+
+    /** When the API token of a caller expires, in milliseconds since the Unix epoch; {@code Long.MAX_VALUE} if never. */
+    public long tokenEndMillis(Caller caller) throws IOException {
+        String id = caller.proof().token();
+        ApiToken token = id == null || id.isEmpty() ? null : node.principals().token(caller.id(), id);
+        return token == null || token.expiresAt() == 0 ? Long.MAX_VALUE : token.expiresAt() / 1_000;
     }
 
     private Caller admit(RequestFacts facts, String header) throws IOException {

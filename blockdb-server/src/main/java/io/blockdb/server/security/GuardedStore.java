@@ -61,6 +61,11 @@ public final class GuardedStore implements HostedStore {
         return write(batch, answers, 1);
     }
 
+    /** As {@link #write}, but refused if the caller's rights change meanwhile. So a later write cannot overtake it. */
+    public CompletableFuture<Written> writeOnce(WriteBatch batch, Executor answers) {
+        return write(batch, answers, ATTEMPTS_MAX);
+    }
+
     private CompletableFuture<Written> write(WriteBatch batch, Executor answers, int attempt) {
         return guard.current(Consistency.LINEARIZABLE, 0).thenCompose(current -> Task.start(() -> {
             Guard.Rights rights = guard.rights();
@@ -188,6 +193,16 @@ public final class GuardedStore implements HostedStore {
             guard.caller().requireWrite(name);
         }
         return store.table(name);
+    }
+
+    @Override
+    public boolean hasUniqueIndex(TableName table) throws IOException {
+        return store.hasUniqueIndex(table(table).name());
+    }
+
+    @Override
+    public long lockWaits() throws IOException {
+        return store.lockWaits();
     }
 
     @Override

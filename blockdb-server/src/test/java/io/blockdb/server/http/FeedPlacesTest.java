@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.net.Answers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 

@@ -180,7 +180,7 @@ class RedisServerTest {
             reply = client.reply();
             assertTrue(reply.startsWith("-ERR Protocol error: invalid bulk length"), reply);
             assertTrue(client.isClosed());
-            other.raw(RespClient.latin("*100000\r\n"));
+            other.raw(RespClient.latin("*2000000\r\n"));
             reply = other.reply();
             assertTrue(reply.startsWith("-ERR Protocol error: invalid multibulk length"), reply);
             assertTrue(other.isClosed());

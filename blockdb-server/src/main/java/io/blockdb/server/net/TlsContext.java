@@ -1,4 +1,4 @@
-package io.blockdb.server.http;
+package io.blockdb.server.net;
 
 import io.blockdb.server.config.ClientAuth;
 import io.blockdb.server.security.tls.Certificates;

@@ -1,4 +1,4 @@
-package io.blockdb.server.http;
+package io.blockdb.server.net;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * of writes durable. One thread for each would wake hundreds at once, which would then compete with each other and
  * delay everything else.
  *
- * <p>A task must not wait for its client; {@link Delivery} ensures that.
+ * <p>A task must not wait for its client.
  *
  * <p>Threading: any thread.
  */

@@ -9,12 +9,9 @@ import io.blockdb.server.config.FileHandles;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
-import io.blockdb.server.http.BackupResource;
 import io.blockdb.server.http.HttpServer;
-import io.blockdb.server.http.Monitoring;
-import io.blockdb.server.http.Route;
-import io.blockdb.server.http.TransactionResource;
-import io.blockdb.server.http.WatchResource;
+import io.blockdb.server.http.routes.Api;
+import io.blockdb.server.http.routes.Monitoring;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.EmbeddedNode;
@@ -22,11 +19,11 @@ import io.blockdb.server.node.MemberNode;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +40,7 @@ record Serving(
         Gate gate,
         MemoryBudget memory,
         Feed feed,
-        TransactionResource transactions,
+        OpenTransactions transactions,
         HttpServer http,
         Metrics metrics,
         Warnings warnings,
@@ -68,6 +65,8 @@ record Serving(
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
         Feed feed = Feed.of(node, FeedLimits.of(config.limits()));
         feed.bindTo(metrics);
+        metrics.gauge("blockdb_client_memory_bytes", "Memory that is held for clients.", memory::taken);
+        metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);
         try {
             AtomicReference<@Nullable Certificates> shown = new AtomicReference<>(certificates);
             if (certificates != null) {
@@ -78,11 +77,10 @@ record Serving(
             }
             Gate gate = new Gate(config.auth(), node, Clocks.steady(), clock);
             Monitoring monitoring = new Monitoring(metrics, warnings, Version.number(), System.nanoTime());
-            List<Route> routes = new ArrayList<>(new WatchResource(feed, node, gate).routes());
-            routes.addAll(new BackupResource(node, config.database().backupDir()).routes());
-            TransactionResource transactions = new TransactionResource(config, node, gate);
-            routes.addAll(transactions.routes());
-            HttpServer http = new HttpServer(config, certificates, node, gate, clock, monitoring, routes).start();
+            OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
+            HttpServer http = new Api(config, node, gate, memory, feed, transactions, monitoring, clock)
+                    .server(certificates, List.of())
+                    .start();
             return new Serving(config, node, gate, memory, feed, transactions, http, metrics, warnings, shown);
         } catch (RuntimeException | Error e) {
             try (node;

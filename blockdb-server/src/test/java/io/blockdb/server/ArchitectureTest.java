@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
+import io.blockdb.service.Replica;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,38 +35,30 @@ class ArchitectureTest {
 
     /** The packages in order. Each may use those after it. The first is the root package. */
     private static final List<String> FROM_THE_TOP =
-            List.of("", ".redis", ".http", ".feed", ".metrics", ".security", ".node", ".security.tls", ".config");
+            List.of("", ".redis", ".http.routes", ".http", ".http.json", ".transactions", ".ledgers", ".feed", ".metrics", ".security", ".node", ".security.tls", ".config");
+
+    private static final String JSON = "com.fasterxml.jackson.core..";
+    private static final String JSON_NAMES = "com.fasterxml.jackson.annotation..";
+    private static final String[] FACES = {ROOT + ".http..", ROOT + ".redis.."};
+
+    /** What a face may ask of a node: how it is, and the way to other members. */
+    private static final Set<String> OF_NODE_FOR_FACES =
+            Set.of("status", "unready", "stats", "cluster", "nodeId", "leaderId", "openings", "ask", "answerWith");
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
-    private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
-            "", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft"),
-            ".http",
-                    List.of(
-                            "io.javalin..",
-                            "org.eclipse.jetty..",
-                            "jakarta.servlet..",
-                            "kotlin..",
-                            "io.blockdb.raft",
-                            "io.blockdb.shards",
-                            "com.fasterxml.jackson.core..",
-                            "io.blockdb.ledger",
-                            "io.blockdb.locks"),
-            ".redis", List.of("org.eclipse.jetty..", "io.blockdb.ledger", "io.blockdb.locks"),
-            ".feed",
-                    List.of(
-                            "com.fasterxml.jackson.core..",
-                            "io.blockdb.ledger",
-                            "io.blockdb.raft",
-                            "io.blockdb.shards"),
-            ".metrics",
-                    List.of(
-                            "com.sun.management..",
-                            "io.micrometer..",
-                            "io.prometheus.metrics..",
-                            "com.fasterxml.jackson.core.."),
-            ".security", List.of("com.fasterxml.jackson.core.."),
-            ".node", List.of("io.blockdb.io", "io.blockdb.raft", "io.blockdb.shards"),
-            ".config", List.of("org.tomlj..", "io.blockdb.io", "com.sun.management.."));
+    private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
+            Map.entry("", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft..")),
+            Map.entry(".redis", List.of("org.eclipse.jetty..", "io.blockdb.ledger", "io.blockdb.locks")),
+            Map.entry(".http.routes", List.of("io.javalin..", "jakarta.servlet..", JSON, "io.blockdb.locks")),
+            Map.entry(".http", List.of("io.javalin..", "org.eclipse.jetty..", "jakarta.servlet..", "kotlin..", JSON)),
+            Map.entry(".http.json", List.of("com.fasterxml.jackson..")),
+            Map.entry(".transactions", List.of("io.blockdb.locks")),
+            Map.entry(".ledgers", List.of(JSON_NAMES, "io.blockdb.ledger", "io.blockdb.raft..", "io.blockdb.shards")),
+            Map.entry(".feed", List.of(JSON, "io.blockdb.ledger", "io.blockdb.raft..", "io.blockdb.shards")),
+            Map.entry(".metrics", List.of("com.sun.management..", "io.micrometer..", "io.prometheus.metrics..", JSON)),
+            Map.entry(".security", List.of(JSON)),
+            Map.entry(".node", List.of(JSON_NAMES, "io.blockdb.io", "io.blockdb.raft..", "io.blockdb.shards")),
+            Map.entry(".config", List.of("org.tomlj..", "io.blockdb.io", "com.sun.management..")));
 
     /** The JDK, annotations, logging, and the public packages of the engine. */
     private static final List<String> ANYWHERE = List.of(
@@ -114,6 +107,52 @@ class ArchitectureTest {
                 type -> type.getBaseComponentType().isPrimitive()
                         || in.test(type.getBaseComponentType())
                         || type.getFullName().equals("io.blockdb.ledger.DiskFullException"));
+    }
+
+    @Test
+    void facesReachDataOnlyThroughAGuard() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(FACES)
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(".*\\.(BlockDb|Principals|NodeShards|LocalStore)")
+                .orShould()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "is data of a node",
+                        access -> access.getTargetOwner().isAssignableTo(Replica.class)
+                                && !OF_NODE_FOR_FACES.contains(access.getName())))
+                .check(CLASSES);
+    }
+
+    @Test
+    void facesCheckNoRightToATable() {
+        noClasses()
+                .that()
+                .resideInAnyPackage(FACES)
+                .should()
+                .accessTargetWhere(DescribedPredicate.describe(
+                        "is a right to a table", access -> access.getName().matches("(may|require)(Read|Write)")))
+                .check(CLASSES);
+    }
+
+    @Test
+    void noFaceUsesAnother() {
+        noClasses()
+                .that()
+                .resideInAPackage(ROOT + ".redis..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage(ROOT + ".http..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void foldersAreSmall() {
+        CLASSES.stream()
+                .filter(JavaClass::isTopLevelClass)
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()))
+                .forEach((name, count) -> assertTrue(count <= 55, name + " has " + count + " classes"));
     }
 
     @Test

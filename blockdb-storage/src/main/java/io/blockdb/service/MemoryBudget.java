@@ -39,6 +39,11 @@ public final class MemoryBudget {
         return max;
     }
 
+    /** The most bytes that a request can count on while no other one takes any. */
+    public long largest() {
+        return max - max / KEPT_SHARE;
+    }
+
     /** The bytes that are taken now. */
     public long taken() {
         return all.get();

@@ -1,6 +1,8 @@
 package io.blockdb.server.feed;
 
 import io.blockdb.base.TableName;
+import io.blockdb.server.security.ForbiddenException;
+import io.blockdb.server.security.Guard;
 import java.io.IOException;
 
 /**
@@ -18,6 +20,20 @@ public interface Rights {
         WITHOUT_VALUE,
         /** Everything. */
         WITH_VALUE
+    }
+
+    /**
+     * The rights of a caller.
+     *
+     * @param values whether it wants values
+     * @throws ForbiddenException if it may see nothing of the one table that it watches
+     */
+    static Rights of(Guard guard, Selection selection, boolean values) {
+        TableName only = selection.table();
+        if (only != null && !guard.caller().mayAudit()) {
+            guard.caller().requireRead(only);
+        }
+        return new CallersRights(guard, only, values);
     }
 
     /** How much the watcher may see of the entries in a table. */

@@ -1,8 +1,10 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.http.json.Problem;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.Guard;
 import io.blockdb.server.security.LockedOutException;
 import io.blockdb.server.security.RequestFacts;
 import io.blockdb.server.security.UnauthorizedException;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-final class Admission {
+public final class Admission {
     private static final String FACTS = "io.blockdb.facts";
 
     private final Gate gate;
@@ -32,7 +34,7 @@ final class Admission {
     }
 
     /** The facts about a request that are known before authentication. */
-    static RequestFacts facts(Context ctx) {
+    public static RequestFacts facts(Context ctx) {
         RequestFacts known = ctx.attribute(FACTS);
         if (known == null) {
             known = new RequestFacts(
@@ -54,14 +56,14 @@ final class Admission {
     void admit(Context ctx, boolean stream) throws IOException {
         Access access = access(ctx.routeRoles());
         if (access == Access.OPEN) {
-            ctx.attribute(Asked.CALLER, gate.enabled() ? Caller.NOBODY : Caller.ANYBODY);
+            
             return;
         }
         String relayed = Relay.principal(ctx);
         Caller caller = relayed == null || relayed.isEmpty()
                 ? gate.admit(facts(ctx), access == Access.READ)
                 : gate.passedOn(relayed);
-        ctx.attribute(Asked.CALLER, caller);
+        ctx.attribute(Asked.GUARD, gate.guard(facts(ctx), caller, Body.threads(ctx)));
         hosts.check(ctx, caller);
         origins.check(ctx, caller, stream);
         if (access == Access.AUDIT) {
@@ -114,8 +116,8 @@ final class Admission {
      * @param claimed id of the principal that the request claimed to be, in case the caller was not admitted
      */
     private Problem written(Context ctx, Problem problem, String claimed) {
-        Caller caller = ctx.attribute(Asked.CALLER);
-        String who = caller == null ? claimed : caller.id();
+        Guard guard = ctx.attribute(Asked.GUARD);
+        String who = guard == null ? claimed : guard.caller().id();
         gate.trail().refused(facts(ctx), problem.kind().status(), who, problem.text());
         return problem;
     }

@@ -2,83 +2,64 @@ package io.blockdb.server.http;
 
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
-import io.blockdb.server.security.Caller;
+import io.blockdb.server.http.json.ByteText;
+import io.blockdb.server.http.json.JsonBody;
+import io.blockdb.server.http.json.Names;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.security.Guard;
 import io.javalin.http.Context;
-import org.jspecify.annotations.Nullable;
 
 /** Reads and checks the parameters that are in a request's path and query. */
-final class Asked {
-    /** Maximum length of a key (LEDGER.md, section Entry). */
-    static final int KEY_LENGTH_MAX = 64_000;
+public final class Asked {
 
     private static final String KEY_IN_PATH = "the key in the path";
 
-    /** The context attribute that holds the {@link Caller}. */
-    static final String CALLER = "io.blockdb.caller";
+    /** The context attribute that holds the {@link Guard}. */
+    static final String GUARD = "io.blockdb.guard";
 
     private Asked() {}
 
-    /** The caller of the request. */
-    static Caller caller(Context ctx) {
-        Caller caller = ctx.attribute(CALLER);
-        if (caller == null) {
+    /** The way to the data for the caller of a request. */
+    public static Guard guard(Context ctx) {
+        Guard guard = ctx.attribute(GUARD);
+        if (guard == null) {
             throw new IllegalStateException("nobody was admitted to " + ctx.path());
         }
-        return caller;
+        return guard;
+    }
+
+    /** As {@link JsonBody#of}, for the body that was read before the handler was called. */
+    public static JsonBody body(Context ctx, String... known) {
+        return JsonBody.of(Body.of(ctx), known);
     }
 
     /** The key at the end of the path, in the encoding that the query specifies. */
-    static byte[] key(Context ctx, ByteText encoding) {
+    public static byte[] key(Context ctx, ByteText encoding) {
         byte[] bytes = Percent.decoded(KEY_IN_PATH, KeyPath.raw(ctx.path()));
         String text = Percent.utf8(KEY_IN_PATH, bytes);
         if (encoding == ByteText.BASE64) {
             bytes = encoding.decode(KEY_IN_PATH, text);
         }
-        return checkedKey(bytes, "the key");
+        return Names.checkedKey(bytes, "the key");
     }
 
-    /** Checks that the ledger can store a key. */
-    static byte[] checkedKey(byte[] key, String what) {
-        return checkedKey(key, what, KEY_LENGTH_MAX);
-    }
 
-    /** Checks the length of a key. */
-    static byte[] checkedKey(byte[] key, String what, int lengthMax) {
-        if (key.length == 0) {
-            throw Problem.invalid(what + " is empty: a key has 1 to " + lengthMax + " bytes");
-        }
-        if (key.length > lengthMax) {
-            throw new Problem(
-                    Problem.Kind.TOO_LARGE,
-                    what + " has " + key.length + " bytes: a key has 1 to " + lengthMax + " bytes");
-        }
-        return key;
-    }
 
     /** The encoding that the query specifies. */
-    static ByteText encoding(Context ctx) {
+    public static ByteText encoding(Context ctx) {
         return ByteText.named(ctx.queryParam("encoding"));
     }
 
-    /** The table that the query specifies, else {@code default}. */
-    static TableName table(Context ctx) {
-        return table(ctx.queryParam("table"));
+    /** The table that the path or the query names, else {@code default}. */
+    public static TableName table(Context ctx) {
+        String inPath = ctx.pathParamMap().get("table");
+        return Names.table(inPath != null ? inPath : ctx.queryParam("table"));
     }
 
-    /** The table with that name; null: {@code default}. */
-    static TableName table(@Nullable String name) {
-        if (name == null) {
-            return TableName.DEFAULT;
-        }
-        try {
-            return TableName.of(name);
-        } catch (IllegalArgumentException e) {
-            throw Problem.invalid(String.valueOf(e.getMessage()));
-        }
-    }
 
     /** A number in the query, or a default. */
-    static long number(Context ctx, String name, long min, long max, long byDefault) {
+    public static long number(Context ctx, String name, long min, long max, long byDefault) {
         String text = ctx.queryParam(name);
         if (text == null) {
             return byDefault;
@@ -96,7 +77,7 @@ final class Asked {
     }
 
     /** The microseconds of a time in the query. */
-    static long time(String name, String text) {
+    public static long time(String name, String text) {
         try {
             return TimeText.parse(text);
         } catch (IllegalArgumentException e) {
@@ -106,7 +87,7 @@ final class Asked {
     }
 
     /** A flag in the query: {@code true} or {@code false}. */
-    static boolean truth(Context ctx, String name) {
+    public static boolean truth(Context ctx, String name) {
         String text = ctx.queryParam(name);
         if (text == null || text.equals("false")) {
             return false;

@@ -1,5 +1,8 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.Shown;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.nio.ByteBuffer;
@@ -23,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time.
  */
-final class Body {
+public final class Body {
     /** Maximum length of the body on routes that expect only a few names and numbers. */
     static final int SMALL = 16 << 10;
 
@@ -54,13 +57,18 @@ final class Body {
     }
 
     /** Calls the handler once the body has arrived. It can have up to {@link #SMALL} bytes. */
-    static Handler small(Handler next) {
+    public static Handler small(Handler next) {
         return first(SMALL, SMALL_TIMEOUT, next);
     }
 
     /** As {@link #small}, with another maximum length. */
-    static Handler first(int bytesMax, Handler next) {
+    public static Handler first(int bytesMax, Handler next) {
         return first(bytesMax, SMALL_TIMEOUT, next);
+    }
+
+    /** As {@link #small}, for a body with keys and values. */
+    public static Handler first(ServerConfig.Limits limits, Handler next) {
+        return first(limits.bodySize(), limits.bodyTimeout(), next);
     }
 
     /**
@@ -70,12 +78,9 @@ final class Body {
      * @param bytesMax maximum length of the body
      * @param timeout how long the body may take to arrive
      */
-    static Handler first(int bytesMax, Duration timeout, Handler next) {
+    private static Handler first(int bytesMax, Duration timeout, Handler next) {
         return ctx -> {
-            if (ctx.attribute(BYTES) != null) { // The shard was chosen by the body.
-                next.handle(ctx);
-                return;
-            }
+            
             checkType(ctx);
             Body body = new Body(ctx, bytesMax, timeout);
             if (body.read()) {
@@ -88,7 +93,7 @@ final class Body {
     }
 
     /** The body that was read before the request's handler was called. */
-    static byte[] of(Context ctx) {
+    public static byte[] of(Context ctx) {
         byte[] bytes = ctx.attribute(BYTES);
         if (bytes == null) {
             throw new IllegalStateException("no body was read before " + ctx.path());
@@ -97,7 +102,7 @@ final class Body {
     }
 
     /** Whether the body arrived after the headers. The server does not limit the time of such a response by itself. */
-    static boolean cameLate(Context ctx) {
+    public static boolean cameLate(Context ctx) {
         return ctx.attribute(LATE) != null;
     }
 

@@ -21,7 +21,7 @@ final class ComeAgain {
 
     /** Whether a request comes from an {@code EventSource}: it accepts only an event stream. */
     static boolean isFor(String path, @Nullable String accept, @Nullable String agent) {
-        return WatchResource.isFeed(path)
+        return TablePaths.isFeed(path)
                 && accept != null
                 && accept.strip().equalsIgnoreCase(Negotiation.EVENTS)
                 && (agent == null || !agent.startsWith(OWN_PROGRAMS));

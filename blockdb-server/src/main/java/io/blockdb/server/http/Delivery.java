@@ -47,7 +47,7 @@ final class Delivery {
         Pieces.Stream bytes = compressed ? compressed(ctx, result) : pieces(result);
         boolean atOnce = bytes.available() < AT_ONCE || ctx.method().equals(HandlerType.HEAD);
         if (!atOnce) {
-            AnswerBudget.countAtLeast(ctx, bytes.available());
+            RequestMemory.countWhole(ctx, bytes.available());
         }
         if (compressed) {
             ctx.header("Content-Encoding", "gzip");

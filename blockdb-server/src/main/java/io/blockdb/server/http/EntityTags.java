@@ -6,7 +6,7 @@ import io.javalin.http.Context;
  * Handles entity tags. A tag identifies one representation of a resource, so that a client that already has it need not
  * load it again.
  */
-final class EntityTags {
+public final class EntityTags {
     private static final String HEADER = "ETag";
 
     private EntityTags() {}
@@ -17,7 +17,7 @@ final class EntityTags {
      * @param tag a weak tag
      * @return whether the client already has the representation; the response is then 304
      */
-    static boolean isKnown(Context ctx, String tag) {
+    public static boolean isKnown(Context ctx, String tag) {
         ctx.header(HEADER, tag);
         String asked = ctx.header("If-None-Match");
         if (asked == null) {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: as {@link Outlet}.
  */
-final class EventStream implements Outlet, AsyncListener {
+public final class EventStream implements Outlet, AsyncListener {
     private final ServletContextResponse response;
     /** Kept from the beginning: once this request is over, the response object may belong to another one. */
     private final EndPoint endPoint;
@@ -35,7 +35,7 @@ final class EventStream implements Outlet, AsyncListener {
     }
 
     /** Starts the response of an asynchronous request. From now on, it has no time limit. */
-    static EventStream begin(Context ctx) {
+    public static EventStream begin(Context ctx) {
         EventStream stream = new EventStream(ServletContextResponse.getServletContextResponse(ctx.res()));
         AsyncContext async = ctx.req().getAsyncContext();
         async.setTimeout(0);
@@ -45,19 +45,19 @@ final class EventStream implements Outlet, AsyncListener {
     }
 
     /** Sets the status and headers of a stream. */
-    static void headers(Context ctx) {
+    public static void headers(Context ctx) {
         ctx.status(200);
         ctx.contentType(ComeAgain.TYPE);
         ctx.header("X-Accel-Buffering", "no");
     }
 
     /** Completes when the stream is over. */
-    CompletableFuture<@Nullable Void> over() {
+    public CompletableFuture<@Nullable Void> over() {
         return over;
     }
 
     /** Runs a task when the connection is lost; at once if it already is. */
-    void whenLost(Runnable task) {
+    public void whenLost(Runnable task) {
         lost = task;
         if (over.isDone()) {
             task.run();

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.http.json.Problem;
 import io.blockdb.server.security.Sources;
 import io.javalin.http.Context;
 import java.util.concurrent.Executor;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-final class FeedPlaces {
+public final class FeedPlaces {
     private static final String PLACE = "io.blockdb.feed-place";
     /** One connection in this many is kept for other requests. */
     private static final int PART_LEFT = 10;
@@ -60,7 +61,7 @@ final class FeedPlaces {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws Exception {
                 if (!HttpMethod.GET.is(request.getMethod())
-                        || !WatchResource.isFeed(Request.getPathInContext(request))) {
+                        || !TablePaths.isFeed(Request.getPathInContext(request))) {
                     return super.handle(request, response, callback);
                 }
                 Problem problem = take(request);
@@ -96,7 +97,7 @@ final class FeedPlaces {
      *
      * @throws Problem if no place is free
      */
-    static void check(Context ctx) {
+    public static void check(Context ctx) {
         Problem problem = of(ctx).take(ServletContextRequest.getServletContextRequest(ctx.req()));
         if (problem != null) {
             throw refuse(ctx, problem.text());
@@ -115,7 +116,7 @@ final class FeedPlaces {
     }
 
     /** The refusal of a feed because there are too many. */
-    static Problem refuse(Context ctx, String message) {
+    public static Problem refuse(Context ctx, String message) {
         ctx.header("Connection", "close");
         of(ctx).countRefusal(ServletContextRequest.getServletContextRequest(ctx.req()));
         return tooMany(message);

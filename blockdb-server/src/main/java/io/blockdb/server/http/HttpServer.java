@@ -1,17 +1,19 @@
 package io.blockdb.server.http;
 
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.service.MemoryBudget;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
@@ -51,6 +53,16 @@ public final class HttpServer implements AutoCloseable {
     private final QueuedThreadPool threads;
     private final HeaderDeadline headers;
     private final @Nullable TlsConnection tls;
+    private final Relay relay;
+
+    /**
+     * What a server serves.
+     *
+     * @param routes its routes
+     * @param parameters the parameters that each route takes
+     * @param relay passes requests on to other members
+     */
+    public record Site(List<Route> routes, QueryParameters parameters, Relay relay) {}
 
     /**
      * Creates an interface that is not listening yet.
@@ -59,32 +71,30 @@ public final class HttpServer implements AutoCloseable {
      * @param certificates the certificates for TLS; null: no TLS
      * @param node the node that it serves
      * @param gate authenticates callers
-     * @param clock the clock that decides when entries expire
-     * @param monitoring the sources of health and metrics
-     * @param more further routes, in addition to those of the node
+     * @param memory what its requests may take
+     * @param metrics receives its figures
+     * @param sites makes the routes, from the executor that answers writes
      */
     public HttpServer(
             ServerConfig config,
             @Nullable Certificates certificates,
             Node node,
             Gate gate,
-            InstantSource clock,
-            Monitoring monitoring,
-            List<Route> more) {
+            MemoryBudget memory, Metrics metrics, Function<Executor, Site> sites) {
         this.settings = HttpSettings.of(config);
         this.threads = threads(settings);
         this.headers = new HeaderDeadline(settings.limits().headerTimeout());
         this.tls = certificates == null ? null : new TlsConnection(certificates, headers);
         this.watch = new RequestWatch(
-                monitoring.metrics(), config.logging().slowRequest().toMillis());
+                metrics, config.logging().slowRequest().toMillis());
         this.feeds = new FeedPlaces(settings.connectionsMax(), settings.limits().watchersPerAddress());
-        this.routes = new Routes(settings, feeds, node, gate, clock, answers(), monitoring, more);
-        monitoring
-                .metrics()
+        Site site = sites.apply(answers());
+        this.relay = site.relay();
+        this.routes = new Routes(settings, feeds, node, gate, memory, site);
+        metrics
                 .gauge("blockdb_http_requests_in_flight", "Requests in progress.", routes::requestsInFlight);
-        monitoring.metrics().gauge("blockdb_http_connections", "Open connections.", this::connections);
-        monitoring
-                .metrics()
+        metrics.gauge("blockdb_http_connections", "Open connections.", this::connections);
+        metrics
                 .counter(
                         "blockdb_watchers_refused",
                         "Watchers that were refused because there were too many.",
@@ -111,8 +121,7 @@ public final class HttpServer implements AutoCloseable {
         config.jetty.modifyHttpConfiguration(this::limit);
         config.jetty.modifyServer(this::wrap);
         config.jetty.addConnector(this::connector);
-        Relay relay = routes.relay();
-        if (relay != null) {
+        if (relay.isNeeded()) {
             config.jetty.addConnector(relay::connector);
         }
         routes.register(config.routes);

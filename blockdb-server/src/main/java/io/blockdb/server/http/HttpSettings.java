@@ -2,6 +2,7 @@ package io.blockdb.server.http;
 
 import io.blockdb.server.config.FileHandles;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.routes.TableRoutes;
 import java.util.List;
 
 /**

@@ -1,6 +1,8 @@
 package io.blockdb.server.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.server.http.json.Json;
+import io.blockdb.server.http.json.Problem;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -14,10 +16,10 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Threading: one thread at a time.
  */
-final class LongJson implements Sending.Source {
+public final class LongJson implements Sending.Source {
     /** Writes the items of a document in parts. */
     @FunctionalInterface
-    interface Items {
+    public interface Items {
         /**
          * Writes items until the part is full. Returns whether there are more.
          *
@@ -41,14 +43,14 @@ final class LongJson implements Sending.Source {
     }
 
     /** Answers with an object. The items are its fields. */
-    static void object(Context ctx, Items fields) throws IOException {
+    public static void object(Context ctx, Items fields) throws IOException {
         LongJson document = new LongJson(ctx, fields);
         document.json.writeStartObject();
         document.answer();
     }
 
     /** Answers with an array. */
-    static void array(Context ctx, Items elements) throws IOException {
+    public static void array(Context ctx, Items elements) throws IOException {
         LongJson document = new LongJson(ctx, elements);
         document.json.writeStartArray();
         document.answer();
@@ -61,13 +63,13 @@ final class LongJson implements Sending.Source {
         if (!more) {
             ctx.result(unsent);
         } else if (!ctx.method().equals(HandlerType.HEAD)) {
-            AnswerBudget.count(ctx, Sending.PART);
+            RequestMemory.of(ctx).countResponse(Sending.PART);
             ctx.future(() -> Sending.begin(ctx, this));
         }
     }
 
     private void write() throws IOException {
-        ReadBudget.releaseValues(ctx);
+        RequestMemory.of(ctx).releaseValues();
         part = new Pieces();
         more = items.write(json, () -> part.length() >= Sending.PART);
         if (more) {

@@ -1,5 +1,7 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.Shown;
 import io.javalin.http.Context;
 import java.util.List;
 import java.util.Locale;
@@ -7,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Chooses the media type of a response (RFC 9110, 12.5.1). */
 public final class Negotiation {
-    static final String JSON = "application/json";
-    static final String OCTETS = "application/octet-stream";
-    static final String TEXT = "text/plain";
-    static final String EVENTS = "text/event-stream";
+    public static final String JSON = "application/json";
+    public static final String OCTETS = "application/octet-stream";
+    public static final String TEXT = "text/plain";
+    public static final String EVENTS = "text/event-stream";
 
     private Negotiation() {}
 
@@ -23,7 +25,7 @@ public final class Negotiation {
     }
 
     /** Whether the client prefers bytes to JSON. */
-    static boolean prefersOctets(Context ctx) {
+    public static boolean prefersOctets(Context ctx) {
         String accept = ctx.header("Accept");
         return accept != null && weight(accept, OCTETS) > weight(accept, JSON);
     }
@@ -33,7 +35,7 @@ public final class Negotiation {
      *
      * @throws Problem with status 406
      */
-    static void check(Context ctx, List<String> forms) {
+    public static void check(Context ctx, List<String> forms) {
         String accept = ctx.header("Accept");
         if (accept == null || accept.isBlank()) {
             return;

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.http.json.Problem;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -2,6 +2,8 @@ package io.blockdb.server.http;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.Shown;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.util.List;
@@ -17,7 +19,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-final class Preconditions {
+public final class Preconditions {
+    /** The routes that write one key. */
+    public static final String PUT = "/api/v1/put";
+
+    public static final String KEYS = "/api/v1/keys/<key>";
+
     private static final String MATCH = "If-Match";
     private static final String NONE_MATCH = "If-None-Match";
 
@@ -44,7 +51,7 @@ final class Preconditions {
     static void check(Context ctx, String route) {
         String method = ctx.method().name();
         boolean reads = method.equals("GET") || method.equals("HEAD");
-        boolean writesKey = route.equals(WriteResource.PUT) || route.equals(WriteResource.KEYS);
+        boolean writesKey = route.equals(PUT) || route.equals(KEYS);
         for (String name : reads ? OF_READS : OF_WRITES) {
             if (ctx.header(name) != null && !(writesKey && OF_KEYS.contains(name))) {
                 throw Problem.invalid(
@@ -61,7 +68,7 @@ final class Preconditions {
     }
 
     /** The condition that the headers of a write set for its key, or null. */
-    static @Nullable Condition of(Context ctx, TableName table, byte[] key) {
+    public static @Nullable Condition of(Context ctx, TableName table, byte[] key) {
         String match = ctx.header(MATCH);
         String noneMatch = ctx.header(NONE_MATCH);
         if (match != null && noneMatch != null) {
@@ -84,7 +91,7 @@ final class Preconditions {
     }
 
     /** Whether the condition of a write came in a header, so that its failure is answered 412 (RFC 9110, 15.5.13). */
-    static boolean areSent(Context ctx) {
+    public static boolean areSent(Context ctx) {
         return OF_KEYS.stream().anyMatch(name -> ctx.header(name) != null);
     }
 }

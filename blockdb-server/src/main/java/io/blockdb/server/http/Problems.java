@@ -1,30 +1,20 @@
 package io.blockdb.server.http;
 
-import io.blockdb.base.CorruptionException;
-import io.blockdb.db.CannotSignException;
 import io.blockdb.db.ConflictException;
-import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.ErasedException;
-import io.blockdb.db.LockTimeoutException;
-import io.blockdb.db.LockedException;
-import io.blockdb.db.OutcomeUnknownException;
-import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
-import io.blockdb.db.WithheldException;
-import io.blockdb.ledger.DiskFullException;
-import io.blockdb.locks.DeadlockException;
-import io.blockdb.raft.NotServedException;
-import io.blockdb.server.node.ChangeRefusedException;
-import io.blockdb.server.node.NoLeaderException;
-import io.blockdb.server.node.UnavailableException;
+import io.blockdb.server.http.json.Json;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.ledgers.RunningException;
+import io.blockdb.server.transactions.NotOpenException;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HttpResponseException;
 import io.javalin.http.MethodNotAllowedResponse;
 import io.javalin.http.NotFoundResponse;
 import java.io.EOFException;
-import java.io.UncheckedIOException;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,11 +23,14 @@ import org.slf4j.LoggerFactory;
 public final class Problems {
     private static final Logger LOG = LoggerFactory.getLogger(Problems.class);
     /** The context attribute that says whether a write can safely be repeated if its outcome is unknown. */
-    static final String RETRY_SAFE = "io.blockdb.retry-safe";
+    public static final String RETRY_SAFE = "io.blockdb.retry-safe";
 
     private static final String ANSWERED = "io.blockdb.answered";
-    static final String TYPE = "application/problem+json";
+    public static final String TYPE = "application/problem+json";
     private static final int RETRY_AFTER_SECONDS = 1;
+
+    /** When to ask again for a backup or a verification, while another one runs. */
+    private static final int RUNNING_SECONDS = 10;
 
     private Problems() {}
 
@@ -46,93 +39,76 @@ public final class Problems {
      *
      * @param request the id of the request, for the log
      */
-    static Problem of(Throwable failure, String request) {
+    public static Problem of(Throwable thrown, String request) {
+        Throwable failure = Task.cause(thrown);
         if (failure instanceof Problem problem) {
             return problem;
-        }
-        if ((failure instanceof CompletionException
-                        || failure instanceof ExecutionException
-                        || failure instanceof UncheckedIOException)
-                && failure.getCause() != null) {
-            return of(failure.getCause(), request);
-        }
-        String message = String.valueOf(failure.getMessage());
-        if (failure instanceof RefusedException refused && !(failure instanceof LockedException)) {
-            return refused(refused, message);
-        }
-        if (failure instanceof DeadlockException) {
-            return new Problem(Problem.Kind.CONFLICT, message + "; the transaction was aborted: begin it again")
-                    .with("reason", "DEADLOCK");
-        }
-        if (failure instanceof LockTimeoutException || failure instanceof LockedException) {
-            return new Problem(Problem.Kind.LOCKED, message)
-                    .with("reason", "LOCK_TIMEOUT")
-                    .retryAfter(RETRY_AFTER_SECONDS);
-        }
-        if (failure instanceof ErasedException erased) {
-            return new Problem(
-                            Problem.Kind.ERASED,
-                            "the value was erased: see _erasures, sequence " + erased.erasureSequence())
-                    .with("erasure_sequence", erased.erasureSequence());
-        }
-        if (failure instanceof WithheldException) {
-            return new Problem(Problem.Kind.FORBIDDEN, message);
-        }
-        if (failure instanceof OutcomeUnknownException) {
-            return new Problem(Problem.Kind.TIMEOUT, "the outcome is unknown: " + message);
-        }
-        if (failure instanceof ReadOnlyException) {
-            return new Problem(Problem.Kind.READ_ONLY, message).retryAfter(RETRY_AFTER_SECONDS);
-        }
-        if (failure instanceof DiskFullException) {
-            return new Problem(Problem.Kind.DISK_FULL, message);
-        }
-        if (failure instanceof UnavailableException || failure instanceof NotServedException) {
-            return new Problem(Problem.Kind.NOT_READY, message).retryAfter(RETRY_AFTER_SECONDS);
-        }
-        if (failure instanceof NoLeaderException) {
-            return new Problem(Problem.Kind.NO_LEADER, message).retryAfter(RETRY_AFTER_SECONDS);
-        }
-        if (failure instanceof CannotSignException || failure instanceof ChangeRefusedException) {
-            return new Problem(Problem.Kind.CONFLICT, message);
-        }
-        if (failure instanceof CorruptionException) {
-            LOG.error("Request {} found damage: {}", request, message);
-            return new Problem(Problem.Kind.INTERNAL, "the data is damaged: " + message);
         }
         if (failure instanceof HttpResponseException answered) {
             return answered(answered);
         }
-        LOG.error("Request {} failed", request, failure);
-        return new Problem(Problem.Kind.INTERNAL, "an internal error, described in the server's log");
+        String message = String.valueOf(failure.getMessage());
+        if (failure instanceof NotOpenException closed) {
+            return closed.state() == null
+                    ? new Problem(Problem.Kind.CONFLICT, message).with("reason", "TRANSACTION_BUSY")
+                    : new Problem(Problem.Kind.TRANSACTION_ENDED, message).with("state", closed.state());
+        }
+        ErrorCode code = ErrorCode.of(failure);
+        Problem problem = of(code, failure, message, request);
+        if (failure instanceof RunningException) {
+            problem.retryAfter(RUNNING_SECONDS);
+        } else if (code.retrySafe() && code != ErrorCode.DEADLOCK) {
+            problem.retryAfter(RETRY_AFTER_SECONDS);
+        }
+        if (failure instanceof ErasedException erased) {
+            problem.with("erasure_sequence", erased.erasureSequence());
+        }
+        return failure instanceof RefusedException refused && code != ErrorCode.LOCKED ? described(problem, refused) : problem;
     }
 
-    /** The failure itself, without the exceptions that futures add. */
-    static Throwable cause(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null
-                ? cause(failure.getCause())
-                : failure;
+    private static Problem of(ErrorCode code, Throwable failure, String message, String request) {
+        return switch (code) {
+            case INVALID -> Problem.invalid(Shown.message(message));
+            case UNAUTHORIZED -> new Problem(Problem.Kind.UNAUTHORIZED, message);
+            case FORBIDDEN -> new Problem(Problem.Kind.FORBIDDEN, message);
+            case NOT_FOUND -> new Problem(Problem.Kind.NOT_FOUND, message);
+            case DUPLICATE_KEY -> new Problem(Problem.Kind.DUPLICATE_KEY, message);
+            case CONFLICT -> new Problem(Problem.Kind.CONFLICT, message);
+            case DEADLOCK ->
+                new Problem(Problem.Kind.CONFLICT, message + "; the transaction was aborted: begin it again")
+                        .with("reason", "DEADLOCK");
+            case LOCKED -> new Problem(Problem.Kind.LOCKED, message).with("reason", "LOCK_TIMEOUT");
+            case ERASED ->
+                new Problem(
+                        Problem.Kind.ERASED,
+                        failure instanceof ErasedException erased
+                                ? "the value was erased: see _erasures, sequence " + erased.erasureSequence()
+                                : message);
+            case TOO_LARGE -> new Problem(Problem.Kind.TOO_LARGE, Shown.message(message));
+            case BUSY -> new Problem(Problem.Kind.RATE_LIMITED, message);
+            case READ_ONLY -> new Problem(Problem.Kind.READ_ONLY, message);
+            case UNAVAILABLE -> new Problem(Problem.Kind.NOT_READY, message);
+            case NO_LEADER -> new Problem(Problem.Kind.NO_LEADER, message);
+            case DEADLINE -> new Problem(Problem.Kind.TIMEOUT, message + ", or raise server.request_timeout");
+            case OUTCOME_UNKNOWN -> new Problem(Problem.Kind.TIMEOUT, "the outcome is unknown: " + message);
+            case DISK_FULL -> new Problem(Problem.Kind.DISK_FULL, message);
+            case DAMAGED -> {
+                LOG.error("Request {} found damage: {}", request, message);
+                yield new Problem(Problem.Kind.INTERNAL, "the data is damaged: " + message);
+            }
+            case INTERNAL -> {
+                LOG.error("Request {} failed", request, failure);
+                yield new Problem(Problem.Kind.INTERNAL, "an internal error, described in the server's log");
+            }
+        };
     }
+
 
     /** The problem of a condition that does not hold. */
-    static Problem failed(ConflictException conflict, Problem.Kind kind) {
+    public static Problem failed(ConflictException conflict, Problem.Kind kind) {
         return described(new Problem(kind, String.valueOf(conflict.getMessage())), conflict);
     }
 
-    private static Problem refused(RefusedException refused, String message) {
-        Problem problem;
-        if (refused instanceof DuplicateKeyException) {
-            problem = new Problem(Problem.Kind.DUPLICATE_KEY, message);
-        } else {
-            problem = switch (refused.reason()) {
-                case KEY_TWICE, EXPIRED, INVALID, NOT_VERSIONED -> Problem.invalid(message);
-                case KEY_ABSENT, NO_SUCH_TABLE, NO_SUCH_INDEX, NO_SUCH_PRINCIPAL ->
-                    new Problem(Problem.Kind.NOT_FOUND, message);
-                default -> new Problem(Problem.Kind.CONFLICT, message);
-            };
-        }
-        return described(problem, refused);
-    }
 
     /** Adds the fields that say why a write was refused. */
     private static Problem described(Problem problem, RefusedException refused) {
@@ -165,6 +141,10 @@ public final class Problems {
             LOG.debug("A client closed the connection", failure);
         }
         Problem problem = of(failure, RequestIds.of(ctx));
+        BooleanSupplier retrySafe = ctx.attribute(RETRY_SAFE);
+        if (retrySafe != null && problem.kind() == Problem.Kind.TIMEOUT) {
+            problem.with("retry_safe", retrySafe.getAsBoolean());
+        }
         int after = problem.retryAfterSeconds();
         if (after > 0) {
             ctx.header("Retry-After", Integer.toString(after));
@@ -186,12 +166,7 @@ public final class Problems {
         if (Boolean.TRUE.equals(ctx.attribute(ANSWERED))) {
             return;
         }
-        Problem problem = late(millis);
-        BooleanSupplier retrySafe = ctx.attribute(RETRY_SAFE);
-        if (retrySafe != null) {
-            problem.with("retry_safe", retrySafe.getAsBoolean());
-        }
-        answer(ctx, problem);
+        answer(ctx, late(millis));
     }
 
     /** Records that a request has a response, so that it does not get a second one when its time is up. */
@@ -200,12 +175,12 @@ public final class Problems {
     }
 
     /** The problem of a request that took too long. */
-    static Problem late(long millis) {
+    public static Problem late(long millis) {
         return new Problem(Problem.Kind.TIMEOUT, "no answer within " + millis + " ms: the outcome is unknown");
     }
 
     /** The body that describes a problem. Its status may be more specific than that of the problem's kind. */
-    static byte[] body(Problem problem, int status, String instance) {
+    public static byte[] body(Problem problem, int status, String instance) {
         return Json.object(json -> {
             json.writeStringField(
                     "type", "urn:blockdb:problem:" + problem.kind().error());

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.server.config.Spelling;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.Shown;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: immutable.
  */
-final class QueryParameters {
+public final class QueryParameters {
     private static final String REFERENCE = "#/components/parameters/";
 
     /** By method and path, such as {@code get /api/v1/scan}. */
@@ -38,7 +40,7 @@ final class QueryParameters {
             @Nullable String reference) {}
 
     /** Reads the parameters from an OpenAPI description. */
-    QueryParameters(byte[] description) throws IOException {
+    public QueryParameters(byte[] description) throws IOException {
         Map<String, List<Parameter>> listed = new HashMap<>();
         try (JsonParser json = new JsonFactory().createParser(description)) {
             json.nextToken();

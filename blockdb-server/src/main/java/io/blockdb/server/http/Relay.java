@@ -4,17 +4,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.ByteWriter;
 import io.blockdb.db.OutcomeUnknownException;
-import io.blockdb.raft.NotServedException;
-import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.ledgers.Holders;
+import io.blockdb.server.ledgers.Holders.Reply;
 import io.blockdb.server.node.UnavailableException;
-import io.blockdb.shards.Shards;
 import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.Connector;
@@ -31,7 +32,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-final class Relay {
+public final class Relay {
+    /** The headers that name the member that has answered a read, and the height that it had. */
+    public static final String NODE = "X-BlockDB-Node";
+
+    public static final String HEIGHT = "X-BlockDB-Height";
+
     /** Counts only in a request from the connector in memory. */
     private static final String PRINCIPAL = "X-BlockDB-Principal";
 
@@ -43,45 +49,26 @@ final class Relay {
             "Retry-After",
             "Content-Disposition",
             "Content-Security-Policy",
-            CurrentReads.NODE,
-            CurrentReads.HEIGHT);
+            NODE,
+            HEIGHT);
 
-    /** A read that takes longer is made on another member. */
-    private static final Duration READ_PATIENCE = Duration.ofSeconds(8);
 
-    /** For verifying and erasing. */
-    private static final Duration WORK_PATIENCE = Duration.ofDays(1);
 
-    private final NodeShards shards;
-    private final NodeShards.Offered<Http> members;
+    private final Holders holders;
+    private final boolean needed;
     private volatile @Nullable LocalConnector connector;
 
-    /** What a member offers for each shard that it holds. */
-    interface Http {
-        /** Answers a request in HTTP/1.0. */
-        Reply exchange(byte[] request) throws IOException;
+
+
+    /** Also answers the requests that other members pass on. */
+    public Relay(Holders holders) {
+        this.holders = holders;
+        this.needed = holders.answerWith(this::exchange);
     }
 
-    /** @param headers lines such as {@code ETag: "1"} */
-    record Reply(int status, List<String> headers, byte[] body) {
-        /** Makes this the response to a request. */
-        void sendTo(Context ctx) {
-            AnswerBudget.count(ctx, body.length);
-            for (String line : headers) {
-                int colon = line.indexOf(':');
-                if (ANSWERED.contains(line.substring(0, colon))) {
-                    ctx.header(
-                            line.substring(0, colon), line.substring(colon + 1).strip());
-                }
-            }
-            Problems.answered(ctx);
-            ctx.status(status).result(body);
-        }
-    }
-
-    Relay(NodeShards shards) {
-        this.shards = shards;
-        this.members = shards.offer(Http.class, READ_PATIENCE, shard -> this::exchange);
+    /** Whether the server needs the {@link #connector}. */
+    boolean isNeeded() {
+        return needed;
     }
 
     /** The connector for the server. Keys in its paths are wrapped already. */
@@ -95,7 +82,7 @@ final class Relay {
     }
 
     /** The principal for which a member has passed on a request: empty for none, and null if it comes from a client. */
-    static @Nullable String principal(Context ctx) {
+    public static @Nullable String principal(Context ctx) {
         String named = ctx.header(PRINCIPAL);
         return named != null
                         && ServletContextRequest.getServletContextRequest(ctx.req())
@@ -106,56 +93,51 @@ final class Relay {
                 : null;
     }
 
-    /** Has a holder of a shard answer a GET. No thread of the HTTP server waits, because that member's may wait for this one. */
-    void passOn(Context ctx, int shard) throws UnavailableException {
-        Shards all = shards.all();
-        byte[] request = request(ctx, "GET", target(ctx), ASKED, new byte[0]);
-        ctx.future(() -> all.start(() -> members.service().call(shard, http -> http.exchange(request)))
-                .thenAccept(reply -> reply.sendTo(ctx)));
-    }
-
-    /** The path and the query of a request. */
-    static String target(Context ctx) {
-        return ctx.path() + (ctx.queryString() == null ? "" : "?" + ctx.queryString());
-    }
-
     /**
-     * Has a holder of a shard answer a request for the caller of another one, and waits. This member may be that holder.
-     *
-     * @param target path and query, which must select that shard
-     * @param body JSON to POST; null for a GET
+     * Has a holder of a shard answer a GET, or a POST whose body was read. No thread of the HTTP server waits, because that
+     * member's may wait for this one.
      */
-    Reply ask(Context ctx, int shard, String target, byte @Nullable [] body) throws IOException {
-        byte[] request = request(
-                ctx, body == null ? "GET" : "POST", target, List.of("Accept"), body == null ? new byte[0] : body);
-        return body == null
-                ? members.service().call(shard, http -> http.exchange(request))
-                : members.service().within(WORK_PATIENCE).callOnce(shard, http -> http.exchange(request));
-    }
-
-    private static byte[] request(Context ctx, String method, String target, List<String> headers, byte[] body) {
+    public CompletableFuture<Reply> passOn(Context ctx, int shard) throws IOException {
+        boolean reads = !ctx.method().equals(HandlerType.POST);
+        byte[] body = reads ? new byte[0] : Body.of(ctx);
+        String query = ctx.queryString() == null ? "" : "?" + ctx.queryString();
         StringJoiner head = new StringJoiner("\r\n", "", "\r\n\r\n")
-                .add(method + " " + target + " HTTP/1.0")
-                .add(PRINCIPAL + ": " + Asked.caller(ctx).id())
+                .add((reads ? "GET " : "POST ") + ctx.path() + query + " HTTP/1.0")
+                .add(PRINCIPAL + ": " + Asked.guard(ctx).caller().id())
                 .add(RequestIds.HEADER + ": " + RequestIds.of(ctx))
                 .add("Content-Length: " + body.length);
-        headers.stream()
-                .filter(name -> ctx.header(name) != null)
-                .forEach(name -> head.add(name + ": " + ctx.header(name)));
-        return new ByteWriter(head.length() + body.length)
+        ASKED.stream().filter(name -> ctx.header(name) != null).forEach(name -> head.add(name + ": " + ctx.header(name)));
+        byte[] request = new ByteWriter(head.length() + body.length)
                 .bytes(head.toString().getBytes(UTF_8))
                 .bytes(body)
                 .toBytes();
+        return holders.ask(shard, request, reads);
     }
+
+    /** Makes the answer of another member the response to a request. */
+    public static void send(Context ctx, Reply reply) {
+        RequestMemory.of(ctx).countResponse(reply.body().length);
+        for (String line : reply.headers()) {
+            int colon = line.indexOf(':');
+            if (ANSWERED.contains(line.substring(0, colon))) {
+                ctx.header(line.substring(0, colon), line.substring(colon + 1).strip());
+            }
+        }
+        Problems.answered(ctx);
+        ctx.status(reply.status()).result(reply.body());
+    }
+
+
+
 
     private Reply exchange(byte[] request) throws IOException {
         LocalConnector local = connector;
         if (local == null || !local.isRunning() || local.isShutdown()) {
-            throw new NotServedException("the member takes no requests now");
+            throw new UnavailableException("the member takes no requests now");
         }
         ByteBuffer response;
         try {
-            response = local.getResponse(ByteBuffer.wrap(request), WORK_PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            response = local.getResponse(ByteBuffer.wrap(request), Holders.WORK_PATIENCE.toSeconds(), TimeUnit.SECONDS);
         } catch (Exception e) {
             throw new OutcomeUnknownException("the member did not answer the request: " + e, e);
         }
@@ -163,8 +145,8 @@ final class Relay {
             throw new OutcomeUnknownException("the member stopped before it answered", null);
         }
         Reply reply = parse(response);
-        if (reply.status == Problem.Kind.NOT_READY.status()) {
-            throw new NotServedException("the member that holds it is not ready, or knows no leader");
+        if (reply.status() == Problem.Kind.NOT_READY.status()) {
+            throw new UnavailableException("the member that holds it is not ready, or knows no leader");
         }
         return reply;
     }

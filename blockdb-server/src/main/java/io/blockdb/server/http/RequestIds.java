@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-final class RequestIds {
+public final class RequestIds {
     /** The header, in requests and responses. */
     static final String HEADER = "X-Request-Id";
 
@@ -26,7 +26,7 @@ final class RequestIds {
     }
 
     /** The id in the response to a request. */
-    static String of(Context ctx) {
+    public static String of(Context ctx) {
         String id = ctx.res().getHeader(HEADER);
         return id == null ? "-" : id;
     }

@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.http.json.Shown;
 import io.blockdb.server.metrics.Metrics;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;

@@ -2,11 +2,14 @@ package io.blockdb.server.http;
 
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.Shown;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.Sources;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.Task;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -16,17 +19,11 @@ import io.javalin.http.MethodNotAllowedResponse;
 import io.javalin.http.NotFoundResponse;
 import io.javalin.router.Endpoint;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * All routes, and what happens before and after each request.
@@ -34,13 +31,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Routes {
+    /** Heap memory that building a receipt or a block can take. The exact size is not known in advance. */
+    private static final long BYTES_OF_A_TURN = 128 << 20;
+
     private static final String TAKEN = "io.blockdb.taken";
     private static final String OPENINGS = "io.blockdb.openings";
 
     private static final String CORS_HEADERS =
             "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";
     private static final String CORS_EXPOSED =
-            "ETag, Retry-After, X-Request-Id, " + CurrentReads.NODE + ", " + CurrentReads.HEIGHT;
+            "ETag, Retry-After, X-Request-Id, " + Relay.NODE + ", " + Relay.HEIGHT;
 
     private final HttpSettings settings;
     private final List<Route> all = new ArrayList<>();
@@ -49,58 +49,31 @@ public final class Routes {
     private final Node node;
     private final RequestIds ids = new RequestIds();
     private final FeedPlaces feeds;
-    private final BodyBudget bodies;
-    private final ReadBudget reads = new ReadBudget();
-    private final AnswerBudget answers = new AnswerBudget();
     private final Origins origins;
     private final Admission admission;
     private final QueryParameters parameters;
     private final Delivery delivery;
-    private final @Nullable Relay relay;
+    private final MemoryBudget memory;
+    private final Semaphore turns;
 
     Routes(
             HttpSettings settings,
             FeedPlaces feeds,
             Node node,
             Gate gate,
-            InstantSource clock,
-            Executor answers,
-            Monitoring monitoring,
-            List<Route> more) {
+            MemoryBudget memory, HttpServer.Site site) {
         this.settings = settings;
         this.node = node;
         this.inFlight = new Semaphore(settings.limits().requestsInFlight());
         this.addresses = new AddressCounts(settings.limits().requestsPerAddress());
         this.feeds = feeds;
-        this.bodies = new BodyBudget(settings.limits().bodySize());
+        this.memory = memory;
+        this.turns = new Semaphore((int) Math.max(2, Runtime.getRuntime().maxMemory() / BYTES_OF_A_TURN));
         this.origins = new Origins(settings);
         this.admission = new Admission(gate, origins, new Hosts(settings));
         this.delivery = new Delivery(settings.compression());
-        WriteResource writes = new WriteResource(node, answers, settings);
-        all.addAll(writes.routes());
-        Integrity integrity = new Integrity(node, clock, monitoring.warnings());
-        NodeShards shards = node.shards();
-        ShardReports reports = shards == null ? null : new ShardReports(shards, integrity);
-        Function<Node, List<Route>> ofLedger = ledger -> ofLedger(ledger, writes, integrity);
-        all.addAll(ofLedger.apply(node));
-        all.addAll(new IndexResource(node).changes());
-        all.addAll(new TableResource(node).changes());
-        all.addAll(new HealthResource(node, monitoring, integrity, reports).routes());
-        all.addAll(new StatsResource(node, monitoring, reports).routes());
-        all.addAll(new ClusterResource(node).routes());
-        all.addAll(new AuthResource(node, gate).routes());
-        all.addAll(new TokenResource(node, gate, clock).routes());
-        DocsResource docs = new DocsResource();
-        this.parameters = docs.parameters();
-        all.addAll(docs.routes());
-        all.addAll(more);
-        all.addAll(new TableRoutes(node, writes, settings.limits()).changes());
-        this.relay = shards == null ? null : new Relay(shards);
-        if (shards != null && relay != null && reports != null) {
-            Map<String, Handler> merged = new HashMap<>(new ShardListings(shards, settings.limits()).handlers());
-            merged.putAll(reports.handlers());
-            all.replaceAll(new ShardRoutes(shards, relay, ofLedger, merged)::adapt);
-        }
+        this.parameters = site.parameters();
+        all.addAll(site.routes());
         if (!settings.tableRoutes()) {
             all.removeIf(route -> TablePaths.isTemplate(route.template()));
         }
@@ -108,26 +81,7 @@ public final class Routes {
                 .thenComparing(route -> route.method().name()));
     }
 
-    /** The routes that use one ledger. With shards, each shard has them. */
-    private List<Route> ofLedger(Node ledger, WriteResource writes, Integrity integrity) {
-        List<Route> routes = new ArrayList<>();
-        routes.addAll(new ReadResource(ledger, settings.limits()).routes());
-        routes.addAll(new ScanResource(ledger, settings.limits()).routes());
-        routes.addAll(new FindResource(ledger, settings.limits()).routes());
-        routes.addAll(new IndexResource(ledger).reads());
-        routes.addAll(new TableResource(ledger).reads());
-        routes.addAll(new TableRoutes(ledger, writes, settings.limits()).reads());
-        routes.addAll(new LedgerResource(ledger).routes());
-        routes.addAll(new BlockResource(ledger, settings.limits()).routes());
-        routes.addAll(new MaintenanceResource(ledger, integrity).routes());
-        return routes;
-    }
 
-    /** Null without shards. */
-    @Nullable
-    Relay relay() {
-        return relay;
-    }
 
     /** All routes, ordered by template and method. */
     public List<Route> all() {
@@ -174,7 +128,7 @@ public final class Routes {
             return; // Health checks must get through especially when the server is overloaded.
         }
         // The member that has passed on a request has counted it for its address.
-        String address = relay != null && Relay.principal(ctx) != null ? RequestIds.of(ctx) : Sources.of(ctx.ip());
+        String address = Relay.principal(ctx) != null ? RequestIds.of(ctx) : Sources.of(ctx.ip());
         if (!addresses.take(address)) {
             throw new Problem(
                             Problem.Kind.RATE_LIMITED,
@@ -190,17 +144,15 @@ public final class Routes {
                                     + " requests in progress, the maximum")
                     .retryAfter(1);
         }
+        RequestMemory counted = new RequestMemory(ctx, memory, turns);
         Runnable release = () -> {
             inFlight.release();
             addresses.release(address);
-            bodies.release(ctx);
-            reads.release(ctx);
+            counted.release();
         };
         ctx.attribute(TAKEN, release);
         feeds.offer(ctx);
-        bodies.take(ctx);
-        reads.count(ctx);
-        answers.count(ctx);
+        counted.countBody(settings.limits().bodySize());
         if (ctx.method().equals(HandlerType.OPTIONS)) {
             options(ctx, shared);
             ctx.skipRemainingHandlers();
@@ -214,7 +166,7 @@ public final class Routes {
     }
 
     /** Stops counting a request: it is answered, or has become a stream, which has limits of its own. */
-    static void release(Context ctx) {
+    public static void release(Context ctx) {
         Runnable taken = ctx.attribute(TAKEN);
         if (taken != null) {
             ctx.attribute(TAKEN, null);
@@ -235,7 +187,7 @@ public final class Routes {
                                     + " server. For a table of this name use /api/v1 with table=")
                     .with("reason", "NO_SUCH_PATH");
         }
-        admission.admit(ctx, WatchResource.isFeed(route));
+        admission.admit(ctx, TablePaths.isFeed(route));
         Percent.check("the path", ctx.path());
         Percent.check("the query", ctx.queryString());
         parameters.check(ctx.method().name(), route, ctx.queryParamMap());
@@ -257,7 +209,8 @@ public final class Routes {
         }
     }
 
-    private void answer(Exception failure, Context ctx) {
+    private void answer(Exception thrown, Context ctx) {
+        Throwable failure = Task.cause(thrown);
         if (failure instanceof MethodNotAllowedResponse) {
             ctx.header("Allow", String.join(", ", allowed(ctx.path())));
         }
@@ -277,7 +230,7 @@ public final class Routes {
     }
 
     /** Whether the request failed because the database was closed in the meantime to be reopened. */
-    private boolean meetsClosing(Exception failure, Context ctx) {
+    private boolean meetsClosing(Throwable failure, Context ctx) {
         return (failure instanceof IOException || failure instanceof IllegalStateException)
                 && !(failure instanceof OutcomeUnknownException || failure instanceof RefusedException)
                 && !Long.valueOf(node.openings()).equals(ctx.attribute(OPENINGS));

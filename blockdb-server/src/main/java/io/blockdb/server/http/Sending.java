@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.ByteBuffer;

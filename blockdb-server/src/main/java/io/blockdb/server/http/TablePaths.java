@@ -6,11 +6,14 @@ import java.util.Set;
  * The paths that begin with the name of a table. Some first segments belong to the server, whatever follows them, so
  * that no table can hide a route. A table with such a name is reached through {@code /api/v1} only.
  */
-final class TablePaths {
-    static final String KEY = "/{table}/key/<key>";
-    static final String STORE = "/{table}/store";
-    static final String KEYS = "/{table}/keys";
-    static final String SUBSCRIBE = "/{table}/subscribe/<key>";
+public final class TablePaths {
+    public static final String KEY = "/{table}/key/<key>";
+    public static final String STORE = "/{table}/store";
+    public static final String KEYS = "/{table}/keys";
+    public static final String SUBSCRIBE = "/{table}/subscribe/<key>";
+
+    /** The live feed of the API. */
+    public static final String WATCH = "/api/v1/watch";
 
     private static final String ANY = "/{table}/";
     private static final String KEY_SEGMENT = "key/";
@@ -60,10 +63,10 @@ final class TablePaths {
         return OF_THE_SERVER.contains(segment) || segment.indexOf('.') >= 0;
     }
 
-    /** Whether a path, or the template of one, leads to the live feed of a key. */
+    /** Whether a path, or the template of one, leads to a live feed. */
     static boolean isFeed(String path) {
         int key = keyAt(path, 0);
-        return key >= 0 && path.startsWith(SUBSCRIBE_SEGMENT, key - SUBSCRIBE_SEGMENT.length());
+        return path.equals(WATCH) || (key >= 0 && path.startsWith(SUBSCRIBE_SEGMENT, key - SUBSCRIBE_SEGMENT.length()));
     }
 
     /**

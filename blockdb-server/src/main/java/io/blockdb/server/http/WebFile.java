@@ -16,8 +16,8 @@ import java.util.HexFormat;
  * @param policy its Content-Security-Policy
  * @param tag its entity tag, derived from its bytes
  */
-record WebFile(byte[] bytes, byte[] gzip, String type, String policy, String tag) {
-    static final String HTML = "text/html; charset=utf-8";
+public record WebFile(byte[] bytes, byte[] gzip, String type, String policy, String tag) {
+    public static final String HTML = "text/html; charset=utf-8";
 
     /** A page may load its own files and call this server, nothing else (Content Security Policy Level 3). */
     static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
@@ -26,11 +26,11 @@ record WebFile(byte[] bytes, byte[] gzip, String type, String policy, String tag
     private static final int TAG_BYTES = 8;
 
     /** Reads a resource of this package. */
-    static WebFile read(String name, String type) {
+    public static WebFile read(String name, String type) {
         return of(text(name).getBytes(StandardCharsets.UTF_8), type, POLICY);
     }
 
-    static WebFile of(byte[] bytes, String type, String policy) {
+    public static WebFile of(byte[] bytes, String type, String policy) {
         try {
             return new WebFile(
                     bytes,
@@ -43,7 +43,7 @@ record WebFile(byte[] bytes, byte[] gzip, String type, String policy, String tag
         }
     }
 
-    static byte[] sha256(byte[] bytes) {
+    public static byte[] sha256(byte[] bytes) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(bytes);
         } catch (NoSuchAlgorithmException e) {
@@ -52,7 +52,7 @@ record WebFile(byte[] bytes, byte[] gzip, String type, String policy, String tag
     }
 
     /** The text of a resource of this package. */
-    static String text(String name) {
+    public static String text(String name) {
         try (InputStream in = WebFile.class.getResourceAsStream(name)) {
             if (in == null) {
                 throw new IllegalStateException("the server's package lacks " + name);
@@ -63,7 +63,7 @@ record WebFile(byte[] bytes, byte[] gzip, String type, String policy, String tag
         }
     }
 
-    void answer(Context ctx) {
+    public void answer(Context ctx) {
         // Browsers keep a copy, but check it each time: a newer version of the server may have replaced it.
         ctx.header("Cache-Control", "no-cache");
         ctx.header("Content-Security-Policy", policy);

@@ -1,5 +1,6 @@
 package io.blockdb.server.node;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /**
@@ -20,7 +21,7 @@ public record ClusterStatus(
         String state,
         long term,
         String leader,
-        List<Member> members,
+        @JsonProperty("nodes") List<Member> members,
         long height,
         String headHash) {
     /** Copies the list. */
@@ -47,10 +48,9 @@ public record ClusterStatus(
             String address,
             String state,
             long lastHeartbeat,
-            long matchHeight,
-            String headHash,
+            long matchHeight, @JsonProperty("match_hash") String headHash,
             long lagBlocks,
-            long lagMillis,
-            long clockOffset,
-            boolean holdsErased) {}
+            @JsonProperty("lag_ms") long lagMillis,
+            @JsonProperty("clock_offset_ms") long clockOffset,
+            @JsonProperty("holds_erased_values") boolean holdsErased) {}
 }

@@ -1,5 +1,6 @@
 package io.blockdb.server.node;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.Census;
 import io.blockdb.raft.Move;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param replicas its replicas, ordered by member; empty if none answers
  */
 public record ShardStatus(
-        int shard, String ledgerId, String leader, long height, int openParts, long moves, List<Replica> replicas) {
+        int shard, String ledgerId, String leader, long height, int openParts, @JsonIgnore long moves, List<Replica> replicas) {
     /**
      * One copy of a shard.
      *

@@ -49,6 +49,16 @@ public final class Guard {
         return new GuardedStore(new LocalStore(node.ledger(shard)), this);
     }
 
+    /** The principals, as far as the caller may see and change them. */
+    public GuardedPrincipals principals() {
+        return new GuardedPrincipals(gate, node, facts, this);
+    }
+
+    /** Whether the caller would still be admitted. Unlike {@link #now}, this notices that a session or a token has expired. */
+    public boolean isAdmitted() throws IOException {
+        return gate.again(facts, caller()) != null;
+    }
+
     /** The caller as it was last seen. */
     public Caller caller() {
         return rights.caller;
@@ -118,7 +128,7 @@ public final class Guard {
     }
 
     /** Records a change in the audit trail. */
-    public void done(String what) {
+    void done(String what) {
         gate.trail().done(facts, caller().id(), what);
     }
 }

@@ -141,13 +141,25 @@ public final class GuardedStore implements HostedStore {
                 .thenApply(caller -> new GuardedMoment(fixed.join(), caller)));
     }
 
-    /** A caller who may write nothing gets a transaction that only reads, because any other may leave an entry. */
     @Override
     public CompletableFuture<Tx> begin(Tx.Options options) {
-        Caller caller = guard.caller();
-        Tx.Options own = new Tx.Options(
-                options.id(), caller.id(), options.readOnly() || !caller.mayWriteAny(), options.consistency());
-        return store.begin(own).thenApply(begun -> new GuardedTx(begun, store.waitsForMembers(), guard));
+        return beginGuarded(options).thenApply(begun -> begun);
+    }
+
+    /**
+     * As {@link #begin}, for a transaction that outlives this request. A caller who may write nothing gets one that only
+     * reads, because any other may leave an entry.
+     */
+    public CompletableFuture<GuardedTx> beginGuarded(Tx.Options options) {
+        // This member may not know yet that the caller has become a writer.
+        CompletableFuture<Caller> known = options.readOnly() || guard.caller().mayWriteAny()
+                ? CompletableFuture.completedFuture(guard.caller())
+                : guard.confirm(options.consistency(), 0);
+        return known.thenCompose(caller -> {
+            boolean readOnly = options.readOnly() || !caller.mayWriteAny();
+            return store.begin(new Tx.Options(options.id(), caller.id(), readOnly, options.consistency()))
+                    .thenApply(begun -> new GuardedTx(begun, readOnly, store.waitsForMembers(), guard));
+        });
     }
 
     @Override

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GuardedTx implements Tx {
     private final Tx transaction;
+    private final boolean readOnly;
 
     /** Whether each read sees the newest state, of a ledger that does not have the principals. */
     private final boolean spread;
@@ -36,7 +37,8 @@ public final class GuardedTx implements Tx {
     private final Set<TableName> written = new HashSet<>();
     private Guard guard;
 
-    GuardedTx(Tx transaction, boolean spread, Guard guard) {
+    GuardedTx(Tx transaction, boolean readOnly, boolean spread, Guard guard) {
+        this.readOnly = readOnly;
         this.transaction = transaction;
         this.spread = spread;
         this.guard = guard;
@@ -45,6 +47,16 @@ public final class GuardedTx implements Tx {
     /** Goes on with the credentials of another request. */
     public void continueAs(Guard next) {
         this.guard = next;
+    }
+
+    /** Whether it can only read. */
+    public boolean readOnly() {
+        return readOnly;
+    }
+
+    /** As {@link GuardedStore#check}. */
+    public void check(TableName table, boolean writes) throws IOException {
+        guard.store().check(table, writes);
     }
 
     private void beforeRead(TableName table) throws IOException {
@@ -61,6 +73,9 @@ public final class GuardedTx implements Tx {
     private Caller beforeWrite(TableName table) throws IOException {
         Caller caller = guard.now();
         caller.requireWrite(table);
+        if (readOnly) {
+            throw new IllegalArgumentException("the transaction was begun to read only, or before its caller became a writer");
+        }
         written.add(table);
         return caller;
     }

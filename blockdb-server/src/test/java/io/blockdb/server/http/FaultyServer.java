@@ -2,11 +2,17 @@ package io.blockdb.server.http;
 
 import io.blockdb.db.Timings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.feed.Feed;
+import io.blockdb.server.feed.FeedLimits;
+import io.blockdb.server.http.routes.Api;
+import io.blockdb.server.http.routes.Monitoring;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.FaultyDisk;
 import io.blockdb.server.security.Gate;
+import io.blockdb.server.transactions.OpenTransactions;
+import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -22,6 +28,8 @@ final class FaultyServer implements AutoCloseable {
     final EmbeddedNode node;
     final Warnings warnings = new Warnings();
     private final Metrics metrics;
+    private final Feed feed;
+    private final OpenTransactions transactions;
     private final HttpServer http;
     private boolean closed;
 
@@ -37,14 +45,19 @@ final class FaultyServer implements AutoCloseable {
                 "localhost:1",
                 config.database().diskWatermark());
         this.metrics = new Metrics(node, timings, warnings, "1.2.3");
-        this.http = new HttpServer(
+        MemoryBudget memory = MemoryBudget.ofHeap();
+        this.feed = Feed.of(node, FeedLimits.of(config.limits()));
+        this.transactions = new OpenTransactions(node, config.limits(), memory);
+        this.http = new Api(
                         config,
-                        null,
                         node,
                         new Gate(config.auth(), node, InstantSource.system()),
-                        InstantSource.system(),
+                        memory,
+                        feed,
+                        transactions,
                         new Monitoring(metrics, warnings, "1.2.3", System.nanoTime()),
-                        more)
+                        InstantSource.system())
+                .server(null, more)
                 .start();
     }
 
@@ -82,6 +95,8 @@ final class FaultyServer implements AutoCloseable {
         disk.heal();
         disk.setUsable(-1);
         http.close();
+        feed.close();
+        transactions.close();
         try (metrics) {
             node.close();
         }

@@ -25,7 +25,7 @@ class FeedPlacesTest {
     private static final long PATIENCE_SECONDS = 180;
     private static final int THREADS = 8;
     private static final int FEEDS = 3 * THREADS;
-    private static final String WATCH = "GET " + WatchResource.PATH + " HTTP/1.1\r\nHost: x\r\n";
+    private static final String WATCH = "GET " + TablePaths.WATCH + " HTTP/1.1\r\nHost: x\r\n";
 
     /** Counts the requests that have taken a place. */
     private final CountDownLatch placed = new CountDownLatch(FEEDS);
@@ -44,7 +44,7 @@ class FeedPlacesTest {
         server.setHandler(new Handler.Abstract() {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws InterruptedException {
-                boolean feed = WatchResource.PATH.equals(Request.getPathInContext(request));
+                boolean feed = TablePaths.WATCH.equals(Request.getPathInContext(request));
                 response.setStatus(!feed || release.await(PATIENCE_SECONDS, TimeUnit.SECONDS) ? 200 : 500);
                 callback.succeeded();
                 return true;

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.server.http.json.PageCursor;
+import io.blockdb.server.http.json.Problem;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

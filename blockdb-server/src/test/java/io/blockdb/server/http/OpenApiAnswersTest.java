@@ -14,6 +14,7 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.Principals;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.server.http.routes.VerifyResource;
 import io.blockdb.server.node.UnavailableException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -265,7 +266,7 @@ class OpenApiAnswersTest {
     private void verifying(TrialServer server) throws Exception {
         ask("verify").expect(200);
         CompletableFuture<Answer> first;
-        try (TrialServer.Hold held = server.holdNext(MaintenanceResource.class)) {
+        try (TrialServer.Hold held = server.holdNext(VerifyResource.class)) {
             first = CompletableFuture.supplyAsync(() -> {
                 try {
                     return ask("verify").expect(200);

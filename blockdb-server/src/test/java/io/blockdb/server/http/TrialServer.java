@@ -7,6 +7,8 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.DatabaseSource;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
+import io.blockdb.server.http.routes.Api;
+import io.blockdb.server.http.routes.Monitoring;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.ClusterHealth;
@@ -16,12 +18,14 @@ import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.Gate;
+import io.blockdb.server.transactions.OpenTransactions;
+import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,17 +47,19 @@ final class TrialServer implements AutoCloseable {
             "openings",
             "nodeId",
             "leaderId",
-            "answerWith");
+            "answerWith",
+            "store",
+            "ledger");
 
     private static final Set<String> WRITES =
-            Set.of("write", "commit", "createTable", "alterTable", "createIndex", "deleteIndex", "erase", "rotateKey");
+            Set.of("checkRoom", "erase", "rotateKey");
 
     private static final Set<String> MEMBERSHIP = Set.of("addMember", "removeMember");
 
     private final Node node;
     private final Metrics metrics;
     private final Feed feed;
-    private final TransactionResource transactions;
+    private final OpenTransactions transactions;
     private final HttpServer http;
     private volatile @Nullable Throwable failure;
     private volatile boolean writesOnly;
@@ -104,6 +110,9 @@ final class TrialServer implements AutoCloseable {
                     if (changesMembers && method.getName().equals("awaitErased")) {
                         return List.of(new ErasedOn("node2", true, true, true));
                     }
+                    if (Set.of("store", "ledger").contains(method.getName())) {
+                        return InvocationHandler.invokeDefault(self, method, arguments);
+                    }
                     try {
                         return method.invoke(node, arguments);
                     } catch (InvocationTargetException e) {
@@ -120,11 +129,11 @@ final class TrialServer implements AutoCloseable {
         metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
         feed = new Feed(new DatabaseSource(failing), FeedLimits.of(config.limits()));
         Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
-        List<Route> more = new ArrayList<>(new WatchResource(feed, failing, gate).routes());
-        more.addAll(new BackupResource(failing, config.database().backupDir()).routes());
-        transactions = new TransactionResource(config, failing, gate);
-        more.addAll(transactions.routes());
-        http = new HttpServer(config, null, failing, gate, clock, monitoring, more).start();
+        MemoryBudget memory = MemoryBudget.ofHeap();
+        transactions = new OpenTransactions(failing, config.limits(), memory);
+        http = new Api(config, failing, gate, memory, feed, transactions, monitoring, clock)
+                .server(null, List.of())
+                .start();
     }
 
     private static NodeStatus.State state(Throwable thrown) {

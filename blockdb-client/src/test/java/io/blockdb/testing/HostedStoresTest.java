@@ -1,0 +1,121 @@
+package io.blockdb.testing;
+
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.blockdb.access.Grant;
+import io.blockdb.access.Principal;
+import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Options;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.node.EmbeddedNode;
+import io.blockdb.server.node.MemberNode;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.RequestFacts;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The stores that a server is made of keep the contract. */
+class HostedStoresTest {
+    /** A store of a node, which can undo a part of a transaction. */
+    abstract static class OfNode extends StoreContract {
+        Node node;
+
+        abstract Node open(Path directory) throws IOException;
+
+        @BeforeAll
+        void start(@TempDir Path directory) throws IOException {
+            node = open(directory);
+            node.awaitOpen();
+        }
+
+        @AfterAll
+        void stop() throws IOException {
+            node.close();
+        }
+
+        @Override
+        protected Store store() {
+            return node.store();
+        }
+
+        @Test
+        void aSavepointUndoesLaterWritesOnce() throws IOException {
+            Tx transaction = Task.await(store().begin(new Tx.Options(null, "", false, Consistency.LINEARIZABLE)));
+            transaction.put(TableName.DEFAULT, new byte[] {1}, new byte[0], 0);
+            Tx.Savepoint first = transaction.savepoint();
+            transaction.put(TableName.DEFAULT, new byte[] {2}, new byte[0], 0);
+            Tx.Savepoint second = transaction.savepoint();
+
+            first.restore();
+
+            assertThrows(IllegalArgumentException.class, second::restore);
+            assertNotNull(transaction.get(TableName.DEFAULT, new byte[] {1}, Detail.VALUE));
+            assertNull(transaction.get(TableName.DEFAULT, new byte[] {2}, Detail.VALUE));
+            transaction.rollback();
+        }
+    }
+
+    @Nested
+    class Local extends OfNode {
+        @Override
+        Node open(Path directory) throws IOException {
+            return EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
+        }
+    }
+
+    @Nested
+    class Sharded extends OfNode {
+        @Override
+        Node open(Path directory) throws IOException {
+            ServerConfig config = ServerConfig.of(Map.of(
+                    "database.data_dir", directory.toString(),
+                    "server.port", Integer.toString(Ports.reserve()),
+                    "cluster.raft_port", Integer.toString(Ports.reserve()),
+                    "cluster.shards", "3"));
+            return MemberNode.start(config, config.options());
+        }
+    }
+
+    @Nested
+    class Guarded extends Local {
+        private Store store;
+        private Principal admin;
+
+        @BeforeAll
+        void logIn() throws IOException {
+            admin = node.principals().add("grace", List.of(Grant.of(Role.ADMIN)), "");
+            String token = node.principals().createToken(admin.id(), "", 0, "").text().reveal();
+            Gate gate = new Gate(ServerConfig.of(Map.of("auth.enabled", "true")).auth(), node, InstantSource.system());
+            RequestFacts facts = new RequestFacts("1", "GET", "/", "127.0.0.1", "Bearer " + token);
+            store = gate.guard(facts, gate.admit(facts, false), Runnable::run).store();
+        }
+
+        @Override
+        protected Store store() {
+            return store;
+        }
+
+        @Override
+        protected Entry.Author author() {
+            return new Entry.Author(admin.id(), "grace");
+        }
+    }
+}

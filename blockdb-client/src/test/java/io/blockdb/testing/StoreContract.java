@@ -1,0 +1,322 @@
+package io.blockdb.testing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Commit;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Query;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.service.At;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Entry;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Place;
+import io.blockdb.service.Scan;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
+import io.blockdb.service.Written;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+
+/** What every {@link Store} does. Each implementation has a test that extends this class. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Timeout(300)
+public abstract class StoreContract {
+    private static final Tx.Options WRITING = new Tx.Options(null, "", false, Consistency.LINEARIZABLE);
+    private static final Tx.Options READING = new Tx.Options(null, "", true, Consistency.LINEARIZABLE);
+
+    /** Enough keys to reach every shard. */
+    private static final int KEYS = 12;
+
+    private int tables;
+
+    /** The store, which all tests share. Its caller may do everything. */
+    protected abstract Store store();
+
+    /** The author that the store records if a batch names {@code ada}. */
+    protected Entry.Author author() {
+        return new Entry.Author("ada", null);
+    }
+
+    private TableName table(TablePolicy policy) throws IOException {
+        TableName name = TableName.of("t" + tables++);
+        assertFalse(store().define(new Operation.CreateTable(name, policy, false), "").existing());
+        return name;
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private static String key(int number) {
+        return "k%02d".formatted(number);
+    }
+
+    private Written write(WriteBatch batch) throws IOException {
+        return Task.await(store().write(batch.author("ada"), Runnable::run));
+    }
+
+    /** A versioned table in which each key has {@code {"n":NUMBER}}. */
+    private TableName filled() throws IOException {
+        TableName table = table(TablePolicy.VERSIONED);
+        WriteBatch batch = new WriteBatch();
+        for (int i = 0; i < KEYS; i++) {
+            batch.put(table, bytes(key(i)), bytes("{\"n\":" + i + "}"));
+        }
+        assertFalse(write(batch).commit().existing());
+        return table;
+    }
+
+    private Moment read(At at) throws IOException {
+        return Task.await(store().read(at));
+    }
+
+    private @Nullable Entry get(TableName table, String key) throws IOException {
+        return read(At.NOW.only(table, bytes(key))).get(table, bytes(key), Detail.AUTHOR);
+    }
+
+    private static @Nullable String text(@Nullable Entry entry) {
+        return entry == null || entry.revision().value() == null ? null : new String(entry.revision().value(), UTF_8);
+    }
+
+    private static List<String> keys(Entries entries) throws IOException {
+        try (entries) {
+            List<String> keys = new ArrayList<>();
+            while (entries.next()) {
+                keys.add(new String(entries.key(), UTF_8));
+            }
+            return keys;
+        }
+    }
+
+    private static void assertFails(ErrorCode code, Executable call) {
+        Exception failure = assertThrows(Exception.class, call);
+        assertEquals(code, ErrorCode.of(failure), failure::toString);
+    }
+
+    @Test
+    void aWriteIsReadWithItsPlaceAndAuthor() throws IOException {
+        TableName table = table(TablePolicy.WRITE_ONCE);
+        Written written = write(new WriteBatch().put(table, bytes("k"), bytes("v")));
+
+        Entry entry = get(table, "k");
+
+        assertEquals("v", text(entry));
+        assertEquals(written.commit().sequence(), entry.revision().sequence());
+        assertEquals(written.ledger(), entry.ledger());
+        assertEquals(Place.of(written.commit()), entry.place());
+        assertEquals(author(), entry.author());
+        assertNull(get(table, "other"));
+    }
+
+    @Test
+    void aRefusedBatchWritesNothingAndHasItsCode() throws IOException {
+        TableName once = table(TablePolicy.WRITE_ONCE);
+        TableName versioned = table(TablePolicy.VERSIONED);
+        write(new WriteBatch().put(once, bytes("k"), bytes("v")));
+        WriteBatch batch = new WriteBatch();
+        for (int i = 0; i < KEYS; i++) {
+            batch.put(once, bytes(key(i)), bytes("new"));
+        }
+
+        assertFails(ErrorCode.DUPLICATE_KEY, () -> write(batch.put(once, bytes("k"), bytes("other"))));
+        assertFails(ErrorCode.INVALID, () -> write(new WriteBatch().delete(once, bytes("k"))));
+        assertFails(ErrorCode.NOT_FOUND, () -> write(new WriteBatch().delete(versioned, bytes("k"))));
+        assertFails(
+                ErrorCode.CONFLICT,
+                () -> write(new WriteBatch().put(versioned, bytes("k"), bytes("v")).expect(versioned, bytes("k"), 1)));
+        assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.DeleteIndex(once, "none"), ""));
+
+        assertEquals(List.of("k"), keys(read(At.NOW).scan(Scan.of(once, KeyRange.all(), Detail.KEY))));
+    }
+
+    @Test
+    void aRequestIdWritesOnce() throws IOException {
+        TableName table = table(TablePolicy.VERSIONED);
+        WriteBatch batch = new WriteBatch().put(table, bytes("k"), bytes("v")).requestId("once");
+
+        Commit first = write(batch).commit();
+        Commit second = write(batch).commit();
+
+        assertTrue(second.existing());
+        assertEquals(first.sequence(), second.sequence());
+    }
+
+    @Test
+    void aScanHasItsRangeInOrder() throws IOException {
+        TableName table = filled();
+        KeyRange range = KeyRange.between(bytes(key(2)), bytes(key(6)));
+        Moment now = read(At.NOW);
+
+        assertEquals(List.of("k02", "k03", "k04", "k05"), keys(now.scan(Scan.of(table, range, Detail.KEY))));
+        assertEquals(
+                List.of("k05", "k04", "k03", "k02"), keys(now.scan(new Scan(table, range, Detail.VALUE, true, false, 1))));
+        try (Entries entries = now.scan(Scan.of(table, range, Detail.AUTHOR))) {
+            assertTrue(entries.next());
+            assertEquals("{\"n\":2}", text(entries.entry()));
+            assertEquals(author(), entries.entry().author());
+            assertEquals(get(table, key(2)).place(), entries.entry().place());
+        }
+    }
+
+    @Test
+    void aCutShowsThePast() throws IOException {
+        TableName table = filled();
+        Cut before = read(At.NOW).cut();
+        write(new WriteBatch().delete(table, bytes(key(0))).put(table, bytes(key(1)), bytes("later")));
+
+        Moment past = read(At.NOW.cut(before));
+
+        assertEquals(KEYS, keys(past.scan(Scan.of(table, KeyRange.all(), Detail.KEY))).size());
+        assertEquals("{\"n\":1}", text(past.get(table, bytes(key(1)), Detail.VALUE)));
+        assertEquals("later", text(get(table, key(1))));
+        assertNull(get(table, key(0)));
+        Cut future = new Cut(before.heights().stream().map(height -> height + 1_000_000).toList());
+        assertFails(ErrorCode.NOT_FOUND, () -> keys(read(At.NOW.cut(future)).scan(Scan.of(table, KeyRange.all(), Detail.KEY))));
+    }
+
+    @Test
+    void aHistoryHasEveryRevisionInPages() throws IOException {
+        TableName table = table(TablePolicy.VERSIONED);
+        write(new WriteBatch().put(table, bytes("k"), bytes("1")));
+        write(new WriteBatch().delete(table, bytes("k")));
+        write(new WriteBatch().put(table, bytes("k"), bytes("3")));
+        Moment now = read(At.NOW);
+
+        Moment.History first = now.history(table, bytes("k"), 0, 2, 1 << 20);
+        Moment.History second = now.history(table, bytes("k"), first.next(), 2, 1 << 20);
+
+        assertEquals("1", text(first.revisions().get(0)));
+        assertEquals(Revision.State.DELETED, first.revisions().get(1).revision().state());
+        assertEquals(author(), first.revisions().get(1).author());
+        assertEquals(List.of("3"), second.revisions().stream().map(StoreContract::text).toList());
+        assertEquals(-1, second.next());
+    }
+
+    @Test
+    void aSearchGoesOnBehindItsPage() throws IOException {
+        TableName table = filled();
+        Query query = Query.of(table).where("n >= 7").order("n:desc").limit(3);
+        Moment now = read(At.NOW);
+
+        Matches first = now.find(query, Detail.VALUE, () -> {});
+        Matches second = now.find(query.after(first.next()), Detail.VALUE, () -> {});
+
+        assertEquals(3, first.hits().size());
+        assertEquals("{\"n\":11}", text(first.hits().get(0).entry().run()));
+        assertEquals(List.of("k08", "k07"), second.hits().stream().map(hit -> new String(hit.key(), UTF_8)).toList());
+        assertNull(second.next());
+        assertEquals(5, now.find(query.counting(), Detail.KEY, () -> {}).count());
+    }
+
+    @Test
+    void tablesHaveTheirRulesAndSizes() throws IOException {
+        TableName name = filled();
+
+        Moment.Table table = read(At.NOW).tables(true).stream()
+                .filter(each -> each.info().name().equals(name))
+                .findAny()
+                .orElseThrow();
+
+        assertEquals(TablePolicy.VERSIONED, table.info().policy());
+        assertNotNull(table.size());
+        assertNull(read(At.NOW).tables(false).get(0).size());
+    }
+
+    @Test
+    void aTransactionSeesItsOwnWritesAndCommitsThemTogether() throws IOException {
+        TableName table = filled();
+        Tx transaction = Task.await(store().begin(WRITING));
+        Task.await(transaction.lock(table, bytes(key(0)), Runnable::run));
+        transaction.put(table, bytes(key(0)), bytes("mine"), 0);
+        for (int i = 2; i < KEYS; i++) {
+            transaction.delete(table, bytes(key(i)));
+        }
+
+        assertEquals(-1, transaction.get(table, bytes(key(0)), Detail.VALUE).revision().sequence());
+        assertEquals(List.of("k00", "k01"), keys(transaction.scan(table, KeyRange.all(), Detail.VALUE)));
+        assertEquals("{\"n\":0}", text(get(table, key(0))));
+        assertNotNull(Task.await(transaction.commit(List.of(), Runnable::run)));
+
+        assertEquals("mine", text(get(table, key(0))));
+        assertEquals(List.of("k00", "k01"), keys(read(At.NOW).scan(Scan.of(table, KeyRange.all(), Detail.KEY))));
+    }
+
+    @Test
+    void aTransactionFailsIfWhatItReadHasChanged() throws IOException {
+        TableName table = filled();
+        Tx transaction = Task.await(store().begin(WRITING));
+        assertNotNull(transaction.get(table, bytes(key(0)), Detail.VALUE));
+        transaction.put(table, bytes("result"), bytes("v"), 0);
+        write(new WriteBatch().put(table, bytes(key(0)), bytes("changed")));
+
+        assertFails(ErrorCode.CONFLICT, () -> Task.await(transaction.commit(List.of(), Runnable::run)));
+
+        assertNull(get(table, "result"));
+    }
+
+    @Test
+    void aRollbackWritesNothing() throws IOException {
+        TableName table = table(TablePolicy.VERSIONED);
+        Tx transaction = Task.await(store().begin(WRITING));
+        transaction.put(table, bytes("k"), bytes("v"), 0);
+
+        transaction.rollback();
+        transaction.rollback();
+
+        assertNull(get(table, "k"));
+    }
+
+    @Test
+    void aTransactionThatOnlyReadsSeesOneMomentAlsoForExpiry() throws Exception {
+        TableName table = filled();
+        Tx transaction = null;
+        // Only a transaction that begins before the expiry shows anything, so a slow machine gets more time.
+        for (long millis = 200; transaction == null; millis *= 2) {
+            long expiry = store().expiryAfter(Duration.ofMillis(millis));
+            try {
+                write(new WriteBatch().put(table, bytes("short"), bytes("v"), expiry));
+            } catch (RefusedException expired) {
+                continue;
+            }
+            transaction = Task.await(store().begin(READING));
+            if (get(table, "short") == null) {
+                transaction.rollback();
+                transaction = null;
+            }
+        }
+        write(new WriteBatch().delete(table, bytes(key(0))));
+        while (get(table, "short") != null) {
+            TimeUnit.MILLISECONDS.sleep(20);
+        }
+
+        assertEquals("v", text(transaction.get(table, bytes("short"), Detail.PLACE)));
+        assertEquals(KEYS + 1, keys(transaction.scan(table, KeyRange.all(), Detail.VALUE)).size());
+        assertNull(Task.await(transaction.commit(List.of(), Runnable::run)));
+    }
+}

@@ -1,0 +1,151 @@
+package io.blockdb.server.http;
+
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.service.MemoryBudget;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
+import org.eclipse.jetty.server.Request;
+
+/**
+ * Counts the memory of one request against the server's budget: its body, the values that it reads, and its response.
+ * What does not fit is refused, and the client can repeat the request. Small amounts are free, because the numbers of
+ * threads and connections limit them.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class RequestMemory {
+    private static final int SMALL_BODY = 16 << 10;
+    private static final int SMALL_VALUE = 8 << 10;
+
+    /** A body is in memory as received, as strings, and as the bytes decoded from them. */
+    private static final int BODY_COPIES = 4;
+
+    /** A value is in memory as stored, and as text. */
+    private static final int VALUE_COPIES = 2;
+
+    private static final int WAIT_SECONDS = 5;
+    private static final String ATTRIBUTE = "io.blockdb.memory";
+
+    private final Context ctx;
+    private final MemoryBudget budget;
+    private final Semaphore turns;
+    private final MemoryBudget.Account body;
+    private final MemoryBudget.Account values;
+    private final MemoryBudget.Account response;
+    private long responseLength;
+    private boolean hasTurn;
+
+    /** @param turns limits the requests that build something whose size is not known in advance */
+    RequestMemory(Context ctx, MemoryBudget budget, Semaphore turns) {
+        this.ctx = ctx;
+        this.budget = budget;
+        this.turns = turns;
+        this.body = budget.forRequest();
+        this.values = budget.forRequest();
+        this.response = budget.forRequest();
+        ctx.attribute(ATTRIBUTE, this);
+    }
+
+    /** The memory of a request that is counted. */
+    public static RequestMemory of(Context ctx) {
+        return Objects.requireNonNull(ctx.attribute(ATTRIBUTE), "this request is not counted");
+    }
+
+    /** Counts the body before it is read. One body of the largest size always fits if no other request takes memory. */
+    void countBody(int bytesMax) {
+        long length = ctx.req().getContentLengthLong();
+        boolean unknown = length < 0 && ctx.header("Transfer-Encoding") != null;
+        if (unknown || (length > SMALL_BODY && length <= bytesMax)) {
+            long bytes = BODY_COPIES * (unknown ? bytesMax : length);
+            take(body, Math.min(bytes, budget.largest()), "too many large bodies are in transit");
+        }
+    }
+
+    /** Counts a value before it is read. */
+    public void countValue(int length) {
+        if (length > SMALL_VALUE) {
+            take(values, (long) VALUE_COPIES * length, "other requests are using the memory for reads");
+        }
+    }
+
+    /** Releases the values that were read so far, because they were sent. */
+    void releaseValues() {
+        values.close();
+    }
+
+    /** Waits until the request may build a response that can be large, but is mostly small. */
+    public void awaitTurn() {
+        try {
+            hasTurn = hasTurn || turns.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        if (!hasTurn) {
+            throw refusal("other requests are using the memory for reads");
+        }
+    }
+
+    /** Counts more bytes of the response. They stay in memory until the client has them, or the connection is lost. */
+    void countResponse(long more) {
+        responseLength += more;
+        long missing = responseLength - Delivery.AT_ONCE - response.held();
+        if (missing > 0) {
+            boolean first = response.held() == 0;
+            take(response, Math.max(missing, Delivery.AT_ONCE), "too many large responses are in transit");
+            if (first) {
+                Request.addCompletionListener(
+                        ServletContextRequest.getServletContextRequest(ctx.req()), failure -> response.close());
+            }
+        }
+    }
+
+    /** Counts the part of a response that was not counted while it was written. */
+    static void countWhole(Context ctx, int length) {
+        RequestMemory memory = ctx.attribute(ATTRIBUTE);
+        if (memory != null && memory.responseLength < length) {
+            memory.countResponse(length - memory.responseLength);
+        }
+    }
+
+    /** A stream that counts the response that is written through it. */
+    OutputStream counting(OutputStream out) {
+        return new OutputStream() {
+            @Override
+            public void write(int next) throws IOException {
+                countResponse(1);
+                out.write(next);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                countResponse(length);
+                out.write(bytes, offset, length);
+            }
+        };
+    }
+
+    private static void take(MemoryBudget.Account account, long bytes, String why) {
+        if (!account.tryTake(bytes)) {
+            throw refusal(why);
+        }
+    }
+
+    private static Problem refusal(String why) {
+        return new Problem(Problem.Kind.RATE_LIMITED, why + ": repeat the request later").retryAfter(1);
+    }
+
+    /** Releases all but the response, once that is complete. */
+    void release() {
+        body.close();
+        values.close();
+        if (hasTurn) {
+            hasTurn = false;
+            turns.release();
+        }
+    }
+}

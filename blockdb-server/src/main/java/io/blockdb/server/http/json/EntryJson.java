@@ -1,0 +1,140 @@
+package io.blockdb.server.http.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.db.Commit;
+import io.blockdb.db.ErasedException;
+import io.blockdb.db.Revision;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Place;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Writes entries and their places as a stream. */
+public final class EntryJson {
+    private EntryJson() {}
+
+    /** The answer for a key that is absent. */
+    public static Problem notFound(byte[] key) {
+        return new Problem(Problem.Kind.NOT_FOUND, "Key '" + Shown.key(key) + "' not found");
+    }
+
+    /**
+     * The value of the entry of a key.
+     *
+     * @throws Problem if there is no entry
+     * @throws ErasedException if its value was erased
+     */
+    public static byte[] value(byte[] key, @Nullable Entry entry) {
+        if (entry == null) {
+            throw notFound(key);
+        }
+        byte[] value = entry.revision().value();
+        if (value == null) {
+            throw new ErasedException(entry.revision().erasureSequence());
+        }
+        return value;
+    }
+
+    /** Writes the fields {@code key} and {@code encoding}. */
+    public static void key(JsonGenerator json, byte[] key, ByteText wanted) throws IOException {
+        ByteText shown = wanted.able(key, null);
+        bytes(json, "key", key, shown);
+        json.writeStringField("encoding", shown.label());
+    }
+
+    /** Writes a field of bytes, which may be null. */
+    public static void bytes(JsonGenerator json, String name, byte @Nullable [] bytes, ByteText shown) throws IOException {
+        json.writeFieldName(name);
+        if (bytes == null) {
+            json.writeNull();
+        } else {
+            shown.write(json, bytes);
+        }
+    }
+
+    /** Writes the fields that answer a get. */
+    public static void got(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+        Revision revision = entry.revision();
+        ByteText shown = wanted.able(revision.key(), revision.value());
+        bytes(json, "key", revision.key(), shown);
+        bytes(json, "data", revision.value(), shown);
+        json.writeStringField("table", revision.table().toString());
+        json.writeStringField("ledger_id", entry.ledger());
+        fields(json, entry, shown);
+    }
+
+    /** Writes an entry of a listing. Returns the length of its key and value. */
+    public static long listed(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+        byte[] key = entry.revision().key();
+        byte[] value = entry.revision().value();
+        ByteText shown = wanted.able(key, value);
+        json.writeStartObject();
+        bytes(json, "key", key, shown);
+        fields(json, entry, shown);
+        json.writeEndObject();
+        return key.length + (value == null ? 0L : value.length);
+    }
+
+    /** Writes a key of a listing without its value. Returns its length. */
+    public static long listed(JsonGenerator json, byte[] key, long sequence, ByteText wanted) throws IOException {
+        json.writeStartObject();
+        key(json, key, wanted);
+        json.writeNumberField("sequence_number", sequence);
+        json.writeEndObject();
+        return key.length;
+    }
+
+    /** Writes an entry of a history. */
+    public static void past(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("kind", entry.revision().state() == Revision.State.DELETED ? "delete" : "put");
+        fields(json, entry, wanted.able(entry.revision().value(), null));
+        json.writeEndObject();
+    }
+
+    private static void fields(JsonGenerator json, Entry entry, ByteText shown) throws IOException {
+        Revision revision = entry.revision();
+        bytes(json, "value", revision.value(), shown);
+        json.writeStringField("encoding", shown.label());
+        if (revision.sequence() >= 0) {
+            json.writeNumberField("sequence_number", revision.sequence());
+        }
+        if (entry.place() != null) {
+            place(json, entry.place());
+        }
+        Entry.Author author = entry.author();
+        if (author != null) {
+            json.writeStringField("author", author.id());
+            if (author.name() != null) {
+                json.writeStringField("author_name", author.name());
+            }
+        }
+        if (revision.expiresAt() != 0) {
+            json.writeNumberField("expires_at", revision.expiresAt());
+        }
+        if (revision.state() == Revision.State.ERASED) {
+            json.writeNumberField("erasure_sequence", revision.erasureSequence());
+        }
+    }
+
+    /** Writes the position of a block. */
+    public static void place(JsonGenerator json, Place place) throws IOException {
+        json.writeNumberField("height", place.height());
+        json.writeStringField("block_hash", place.blockHash().toString());
+        json.writeNumberField("timestamp", place.timestamp());
+    }
+
+    /** Writes the block of a batch, and whether the batch was there before. */
+    public static void place(JsonGenerator json, Commit commit) throws IOException {
+        place(json, Place.of(commit));
+        if (commit.existing()) {
+            json.writeBooleanField("existing", true);
+        }
+    }
+
+    /** As {@link #place(JsonGenerator, Commit)}, with the sequence of its first entry. */
+    public static void commit(JsonGenerator json, Commit commit) throws IOException {
+        json.writeNumberField("sequence_number", commit.sequence());
+        place(json, commit);
+    }
+}

@@ -1,0 +1,126 @@
+package io.blockdb.server.http.json;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * Reads and writes JSON as a stream.
+ *
+ * <p>Threading: any thread.
+ */
+public final class Json {
+    /** The longest string in a body: a value in base64, with room for escapes. */
+    private static final int STRING_LENGTH_MAX = 64 << 20;
+
+    private static final int DEPTH_MAX = 8;
+    private static final int NAME_LENGTH_MAX = 256;
+    private static final int NUMBER_LENGTH_MAX = 32;
+
+    private static final Pattern OWN_MATTERS =
+            Pattern.compile(" ?\\((start marker at|not recognized as one since) .*\\)");
+
+    private static final JsonFactory FACTORY = JsonFactory.builder()
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxStringLength(STRING_LENGTH_MAX)
+                    .maxNestingDepth(DEPTH_MAX)
+                    .maxNameLength(NAME_LENGTH_MAX)
+                    .maxNumberLength(NUMBER_LENGTH_MAX)
+                    .build())
+            .build();
+
+    private Json() {}
+
+    /** Writes the fields of an object. */
+    @FunctionalInterface
+    public interface Fields {
+        /** Writes the fields. */
+        void write(JsonGenerator json) throws IOException;
+    }
+
+    /** A JSON object in UTF-8. */
+    public static byte[] object(Fields fields) {
+        try (ByteArrayBuilder bytes = new ByteArrayBuilder(FACTORY._getBufferRecycler())) {
+            write(bytes, fields);
+            return bytes.getClearAndRelease();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void write(OutputStream out, Fields fields) throws IOException {
+        try (JsonGenerator json = FACTORY.createGenerator(out)) {
+            json.writeStartObject();
+            fields.write(json);
+            json.writeEndObject();
+        }
+    }
+
+    /** A successful response: {@code "success":true} and some fields. */
+    public static byte[] success(Fields fields) {
+        return object(successful(fields));
+    }
+
+    private static Fields successful(Fields fields) {
+        return json -> {
+            json.writeBooleanField("success", true);
+            fields.write(json);
+        };
+    }
+
+    /** As {@link #success(Fields)}, into a stream. */
+    public static void success(OutputStream out, Fields fields) throws IOException {
+        write(out, successful(fields));
+    }
+
+    /** Writes to a stream directly. Closing the generator does not close the stream. */
+    public static JsonGenerator generator(OutputStream out) throws IOException {
+        return FACTORY.createGenerator(out).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
+    }
+
+    /** Parses a document in UTF-8. */
+    static JsonParser parser(byte[] document) throws IOException {
+        return FACTORY.createParser(document);
+    }
+
+    /** The parser's description of a syntax error, without the parts about its own configuration. */
+    static String complaint(JsonProcessingException e) {
+        return Shown.text(OWN_MATTERS.matcher(e.getOriginalMessage()).replaceAll(""));
+    }
+
+    /** Writes fields whose values are strings, numbers, booleans and lists of them. */
+    public static void fields(JsonGenerator json, Map<String, Object> values) throws IOException {
+        for (Map.Entry<String, Object> field : values.entrySet()) {
+            json.writeFieldName(field.getKey());
+            value(json, field.getValue());
+        }
+    }
+
+    private static void value(JsonGenerator json, Object value) throws IOException {
+        if (value instanceof String text) {
+            json.writeString(text);
+        } else if (value instanceof Boolean truth) {
+            json.writeBoolean(truth);
+        } else if (value instanceof Number number) {
+            json.writeNumber(number.longValue());
+        } else if (value instanceof Iterable<?> list) {
+            json.writeStartArray();
+            for (Object item : list) {
+                value(json, item);
+            }
+            json.writeEndArray();
+        } else {
+            throw new IllegalArgumentException("no JSON for the value: " + value);
+        }
+    }
+}

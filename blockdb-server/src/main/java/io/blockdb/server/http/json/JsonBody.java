@@ -1,0 +1,180 @@
+package io.blockdb.server.http.json;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A body that is a flat object of strings, whole numbers, booleans and lists of strings. All routes except put and
+ * batch expect this form.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class JsonBody {
+    private final Map<String, Object> fields = new HashMap<>();
+
+    private JsonBody() {}
+
+
+    /**
+     * Reads a body. A missing one counts as an empty object.
+     *
+     * @param known the fields that are allowed
+     * @throws Problem if the body does not have this form
+     */
+    public static JsonBody of(byte[] body, String... known) {
+        JsonBody result = new JsonBody();
+        if (body.length > 0) {
+            WriteRequest.checkUtf8(body);
+            result.read(body, List.of(known));
+        }
+        return result;
+    }
+
+    private void read(byte[] body, List<String> known) {
+        try (JsonParser json = Json.parser(body)) {
+            if (json.nextToken() != JsonToken.START_OBJECT) {
+                throw Problem.invalid("the body must be a JSON object");
+            }
+            while (json.nextToken() != JsonToken.END_OBJECT) {
+                String name = json.currentName();
+                if (!known.contains(name)) {
+                    throw Problem.invalid("unknown field '" + Shown.text(name) + "': the known fields are "
+                            + String.join(", ", known));
+                }
+                Object value = switch (json.nextToken()) {
+                    case VALUE_STRING -> json.getText();
+                    case VALUE_NUMBER_INT -> number(json, name);
+                    case VALUE_TRUE -> true;
+                    case VALUE_FALSE -> false;
+                    case VALUE_NULL -> null;
+                    case START_ARRAY -> list(json, name);
+                    default ->
+                        throw Problem.invalid(
+                                name + " must be a string, a whole number, a boolean or a list of strings");
+                };
+                if (value != null) {
+                    fields.put(name, value);
+                }
+            }
+            if (json.nextToken() != null) {
+                throw Problem.invalid("the body continues after its JSON object");
+            }
+        } catch (IOException e) {
+            throw notJson(e);
+        }
+    }
+
+    /**
+     * Reads a body that is a list of strings. Those that occur more than once are returned once.
+     *
+     * @param most how many strings are accepted
+     */
+    public static Set<String> listOf(byte[] body, int most) {
+        WriteRequest.checkUtf8(body);
+        try (JsonParser json = Json.parser(body)) {
+            if (json.nextToken() != JsonToken.START_ARRAY) {
+                throw Problem.invalid("the body must be a JSON array of strings, such as [\"key1\", \"key2\"]");
+            }
+            List<String> texts = list(json, "the body");
+            if (json.nextToken() != null) {
+                throw Problem.invalid("the body continues after its JSON array");
+            }
+            if (texts.size() > most) {
+                throw new Problem(
+                        Problem.Kind.TOO_LARGE, "the body has " + texts.size() + " strings: the maximum is " + most);
+            }
+            return new LinkedHashSet<>(texts);
+        } catch (IOException e) {
+            throw notJson(e);
+        }
+    }
+
+    private static Problem notJson(IOException e) {
+        return Problem.invalid("the body is not JSON: "
+                + (e instanceof JsonProcessingException syntax
+                        ? Json.complaint(syntax)
+                        : Shown.text(String.valueOf(e.getMessage()))));
+    }
+
+    private static Long number(JsonParser json, String name) throws IOException {
+        if (json.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
+            throw Problem.invalid(name + " is too large");
+        }
+        return json.getLongValue();
+    }
+
+    private static List<String> list(JsonParser json, String name) throws IOException {
+        List<String> texts = new ArrayList<>();
+        while (json.nextToken() != JsonToken.END_ARRAY) {
+            if (json.currentToken() != JsonToken.VALUE_STRING) {
+                throw Problem.invalid(name + " must be a list of strings");
+            }
+            texts.add(json.getText());
+        }
+        return texts;
+    }
+
+    /** A list of strings; empty if the field is missing. */
+    public List<String> texts(String name) {
+        Object value = fields.get(name);
+        if (value == null) {
+            return List.of();
+        }
+        if (!(value instanceof List<?> list)) {
+            throw Problem.invalid(name + " must be a list of strings");
+        }
+        return list.stream().map(String.class::cast).toList();
+    }
+
+    /** A string; null if the field is missing. */
+    public @Nullable String text(String name) {
+        Object value = fields.get(name);
+        if (value != null && !(value instanceof String)) {
+            throw Problem.invalid(name + " must be a string");
+        }
+        return (String) value;
+    }
+
+    /** A string that is required. */
+    public String needed(String name) {
+        String text = text(name);
+        if (text == null) {
+            throw Problem.invalid("the field '" + name + "' is missing");
+        }
+        return text;
+    }
+
+    /** Fails if a field is missing. */
+    public void present(String name) {
+        if (!fields.containsKey(name)) {
+            throw Problem.invalid("the field '" + name + "' is missing");
+        }
+    }
+
+    /** A boolean, or a default. */
+    public boolean truth(String name, boolean byDefault) {
+        Object value = fields.get(name);
+        if (value != null && !(value instanceof Boolean)) {
+            throw Problem.invalid(name + " must be true or false");
+        }
+        return value == null ? byDefault : (Boolean) value;
+    }
+
+    /** A whole number that is not negative, or a default. */
+    public long number(String name, long byDefault) {
+        Object value = fields.get(name);
+        if (value != null && (!(value instanceof Long number) || number < 0)) {
+            throw Problem.invalid(name + " must be a whole number, 0 or more");
+        }
+        return value == null ? byDefault : (Long) value;
+    }
+}

@@ -1,0 +1,193 @@
+package io.blockdb.server.http.routes;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.access.Grant;
+import io.blockdb.access.Principal;
+import io.blockdb.access.Role;
+import io.blockdb.db.Commit;
+import io.blockdb.server.http.Access;
+import io.blockdb.server.http.Admission;
+import io.blockdb.server.http.Asked;
+import io.blockdb.server.http.Body;
+import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.Route;
+import io.blockdb.server.http.json.EntryJson;
+import io.blockdb.server.http.json.JsonBody;
+import io.blockdb.server.http.json.Names;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.GuardedPrincipals;
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Login and logout, and the principals with their roles and passwords. {@link TokenResource} handles tokens.
+ *
+ * <p>Changes are refused while authentication is off. Otherwise, anyone who can reach the server could create an admin
+ * for later.
+ *
+ * <p>Threading: any thread.
+ */
+record AuthResource(Gate gate) {
+
+
+
+    List<Route> routes() {
+        String principals = "/api/v1/auth/principals";
+        return List.of(
+                new Route(HandlerType.POST, "/api/v1/auth/login", Access.OPEN, Body.small(this::login)),
+                new Route(HandlerType.POST, "/api/v1/auth/logout", Access.WRITE, this::logout),
+                new Route(HandlerType.GET, "/api/v1/auth/whoami", Access.READ, this::whoami),
+                new Route(HandlerType.GET, principals, Access.AUDIT, this::list),
+                new Route(HandlerType.POST, principals, Access.ADMIN, Body.small(this::add)),
+                new Route(HandlerType.DELETE, principals + "/{id}", Access.ADMIN, this::remove),
+                new Route(HandlerType.POST, principals + "/{id}/grants", Access.ADMIN, Body.small(this::grant)),
+                new Route(HandlerType.DELETE, principals + "/{id}/grants", Access.ADMIN, this::revoke),
+                new Route(
+                        HandlerType.POST, principals + "/{id}/password", Access.WRITE, Body.small(this::setPassword)));
+    }
+
+    /** Fails if authentication is off. */
+    static void checkEnabled(Gate gate) {
+        if (!gate.enabled()) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    "authentication is off on this server: set auth.enabled = true. To create principals before that,"
+                            + " use 'blockdb-cli -d DIR auth' on the machine itself");
+        }
+    }
+
+    private void login(Context ctx) throws IOException {
+        JsonBody body = Asked.body(ctx, "username", "password");
+        String name = body.needed("username");
+        String password = body.needed("password");
+        checkEnabled(gate);
+        Gate.Login login = gate.login(Admission.facts(ctx), name, password);
+        Replies.success(ctx, json -> {
+            json.writeStringField("token", login.token());
+            json.writeNumberField("expires_at", login.expiresAt());
+            json.writeStringField("principal", login.principal().id());
+            json.writeStringField("name", login.principal().name());
+        });
+    }
+
+    private void logout(Context ctx) {
+        checkEnabled(gate);
+        if (!gate.logout(Admission.facts(ctx))) {
+            throw new Problem(
+                    Problem.Kind.CONFLICT,
+                    "this request has no session to end: an API token can only be revoked by an admin,"
+                            + " and a name and password need no logout");
+        }
+        Replies.success(ctx, json -> {});
+    }
+
+    private void whoami(Context ctx) {
+        Principal principal = Asked.guard(ctx).caller().principal();
+        Replies.success(ctx, json -> {
+            json.writeBooleanField("auth_enabled", gate.enabled());
+            json.writeBooleanField("authenticated", principal != null);
+            json.writeStringField("principal", principal == null ? null : principal.id());
+            json.writeStringField("name", principal == null ? null : principal.name());
+            grants(json, principal == null ? List.of() : principal.grants());
+        });
+    }
+
+    private void list(Context ctx) throws IOException {
+        List<Principal> principals = Asked.guard(ctx).principals().list();
+        Replies.success(ctx, json -> {
+            json.writeArrayFieldStart("principals");
+            for (Principal principal : principals) {
+                principal(json, principal);
+            }
+            json.writeEndArray();
+        });
+    }
+
+    private static void principal(JsonGenerator json, Principal principal) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("id", principal.id());
+        json.writeStringField("name", principal.name());
+        json.writeStringField("state", principal.active() ? "active" : "removed");
+        grants(json, principal.grants());
+        json.writeEndObject();
+    }
+
+    private static void grants(JsonGenerator json, List<Grant> grants) throws IOException {
+        json.writeArrayFieldStart("grants");
+        for (Grant grant : grants) {
+            json.writeStartObject();
+            json.writeStringField("role", grant.role().toString());
+            if (grant.table() != null) {
+                json.writeStringField("table", grant.table().toString());
+            }
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+
+    private void add(Context ctx) throws IOException {
+        checkEnabled(gate);
+        JsonBody body = Asked.body(ctx, "name", "role", "table", "password");
+        String name = body.needed("name");
+        String role = body.text("role");
+        List<Grant> grants = role == null ? List.of() : List.of(grant(role, body.text("table")));
+        if (role == null && body.text("table") != null) {
+            throw Problem.invalid("table needs a role: it limits the role to that table");
+        }
+        Principal added = Asked.guard(ctx).principals().add(name, grants, body.text("password"));
+        Replies.success(ctx.status(201), json -> {
+            json.writeFieldName("principal");
+            principal(json, added);
+        });
+    }
+
+    private static Grant grant(String role, @Nullable String table) {
+        return new Grant(Role.parse(role), table == null ? null : Names.table(table));
+    }
+
+    private void grant(Context ctx) throws IOException {
+        JsonBody body = Asked.body(ctx, "role", "table");
+        change(ctx, List.of(grant(body.needed("role"), body.text("table"))), List.of());
+    }
+
+    private void revoke(Context ctx) throws IOException {
+        String role = ctx.queryParam("role");
+        if (role == null) {
+            throw Problem.invalid("the query parameter 'role' is missing: name the role to revoke");
+        }
+        change(ctx, List.of(), List.of(grant(role, ctx.queryParam("table"))));
+    }
+
+    private void change(Context ctx, List<Grant> granted, List<Grant> revoked) throws IOException {
+        checkEnabled(gate);
+        answer(ctx, Asked.guard(ctx).principals().changeGrants(ctx.pathParam("id"), granted, revoked));
+    }
+
+    private void remove(Context ctx) throws IOException {
+        checkEnabled(gate);
+        answer(ctx, Asked.guard(ctx).principals().remove(ctx.pathParam("id")));
+    }
+
+    private static void answer(Context ctx, GuardedPrincipals.Changed changed) {
+        Replies.success(ctx, json -> {
+            if (changed.after() != null) {
+                json.writeFieldName("principal");
+                principal(json, changed.after());
+            }
+            EntryJson.commit(json, changed.commit());
+        });
+    }
+
+    private void setPassword(Context ctx) throws IOException {
+        checkEnabled(gate);
+        JsonBody body = Asked.body(ctx, "password", "current_password");
+        Commit commit = Asked.guard(ctx)
+                .principals()
+                .setPassword(ctx.pathParam("id"), body.needed("password"), () -> body.needed("current_password"));
+        Replies.success(ctx, json -> EntryJson.commit(json, commit));
+    }
+}

@@ -1,0 +1,20 @@
+package io.blockdb.server.http.routes;
+
+import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.Warnings;
+import java.time.Duration;
+
+/**
+ * The sources of what the HTTP interface reports about the server's condition.
+ *
+ * @param metrics counts requests
+ * @param warnings the current warnings
+ * @param version the server's version
+ * @param startedNanos when the server started, by {@link System#nanoTime}
+ */
+public record Monitoring(Metrics metrics, Warnings warnings, String version, long startedNanos) {
+    /** How long the server has been running. */
+    Duration uptime() {
+        return Duration.ofNanos(System.nanoTime() - startedNanos);
+    }
+}

@@ -1,0 +1,233 @@
+package io.blockdb.server.http.routes;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Condition;
+import io.blockdb.db.ConflictException;
+import io.blockdb.db.DuplicateKeyException;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.Access;
+import io.blockdb.server.http.Asked;
+import io.blockdb.server.http.Body;
+import io.blockdb.server.http.Negotiation;
+import io.blockdb.server.http.Preconditions;
+import io.blockdb.server.http.Problems;
+import io.blockdb.server.http.Route;
+import io.blockdb.server.http.json.ByteText;
+import io.blockdb.server.http.json.EntryJson;
+import io.blockdb.server.http.json.Json;
+import io.blockdb.server.http.json.Names;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.http.json.WriteRequest;
+import io.blockdb.server.http.json.WriteRequest.Defaults;
+import io.blockdb.server.http.json.WriteRequest.Write;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
+import io.blockdb.service.Written;
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Put, delete and batch. No thread waits for the disk: the response is sent when the commit completes.
+ *
+ * <p>Threading: any thread.
+ *
+ * @param answers runs the tasks that send the responses
+ * @param timeout how long a request may take
+ */
+record WriteResource(Executor answers, ServerConfig.Limits limits, Duration timeout) {
+    private static final int REQUEST_ID_LENGTH_MAX = 128;
+
+    List<Route> routes() {
+        return List.of(
+                new Route(HandlerType.POST, Preconditions.PUT, Access.WRITE, Body.first(limits, this::put)),
+                new Route(HandlerType.DELETE, Preconditions.KEYS, Access.WRITE, this::delete),
+                new Route(HandlerType.POST, "/api/v1/batch", Access.WRITE, Body.first(limits, this::batch)));
+    }
+
+    /** Builds the response to a successful write. */
+    interface Answer {
+        byte[] of(Written written);
+    }
+
+    private void put(Context ctx) throws IOException {
+        Write body = WriteRequest.put(Body.of(ctx), defaults(ctx), limits).operations().get(0);
+        Write write = body.with(Preconditions.of(ctx, body.table(), body.key()));
+        commit(ctx, List.of(write), 201, written -> single(write, written, "Data stored successfully"));
+    }
+
+    private void delete(Context ctx) throws IOException {
+        ByteText encoding = Asked.encoding(ctx);
+        TableName table = Names.clientTable(ctx.queryParam("table"));
+        byte[] key = Asked.key(ctx, encoding);
+        Write write = new Write(table, key, null, encoding, 0, 0, Preconditions.of(ctx, table, key));
+        commit(ctx, List.of(write), 200, written -> single(write, written, "Data deleted successfully"));
+    }
+
+    private void batch(Context ctx) throws IOException {
+        List<Write> writes = WriteRequest.batch(Body.of(ctx), defaults(ctx), limits).operations();
+        GuardedStore store = Targets.store(ctx);
+        List<String> ids = store.ledgers();
+        List<String> ledgers = new ArrayList<>(writes.size());
+        for (Write write : writes) {
+            ledgers.add(ids.get(store.shardOf(write.table(), write.key())));
+        }
+        commit(ctx, writes, 201, written -> many(written, ledgers));
+    }
+
+    private static Defaults defaults(Context ctx) {
+        return new Defaults(ctx.queryParam("table"), ctx.queryParam("encoding"));
+    }
+
+    /**
+     * Commits writes, and answers.
+     *
+     * @param created status of the answer if something was written
+     */
+    void commit(Context ctx, List<Write> writes, int created, Answer answer) throws IOException {
+        GuardedStore store = Targets.store(ctx);
+        WriteBatch batch = new WriteBatch();
+        for (Write write : writes) {
+            add(store, batch, write);
+        }
+        byte[] requestId = requestId(ctx);
+        if (requestId != null) {
+            batch.requestId(requestId);
+        }
+        // A member that is removed from its cluster meanwhile no longer says what its tables are.
+        boolean seemsSafe = requestId != null || isWriteOnce(store, writes, false);
+        BooleanSupplier retrySafe = () -> requestId != null || isWriteOnce(store, writes, seemsSafe);
+        ctx.attribute(Problems.RETRY_SAFE, retrySafe);
+        ctx.future(() -> limited(ctx, store.write(batch, answers)).handle((written, failure) -> {
+            if (failure != null) {
+                throw new CompletionException(explained(ctx, Task.cause(failure), writes));
+            }
+            ctx.status(written.commit().existing() ? 200 : created);
+            return ctx.contentType(Negotiation.JSON).result(answer.of(written));
+        }));
+    }
+
+    private CompletableFuture<Written> limited(Context ctx, CompletableFuture<Written> write) {
+        return Body.cameLate(ctx) ? write.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS) : write;
+    }
+
+    private static void add(Store store, WriteBatch batch, Write write) throws IOException {
+        if (write.condition() instanceof Condition.Unchanged unchanged) {
+            batch.expect(write.table(), write.key(), unchanged.sequence());
+        } else if (write.condition() != null) {
+            batch.expectAbsent(write.table(), write.key());
+        }
+        byte[] value = write.value();
+        if (value == null) {
+            batch.delete(write.table(), write.key());
+        } else {
+            batch.put(write.table(), write.key(), value, expiry(store, write));
+        }
+    }
+
+    /** When the entry of a put expires; 0 if never. */
+    static long expiry(Store store, Write put) throws IOException {
+        return put.ttlSeconds() == 0 ? put.expiresAt() : store.expiryAfter(Duration.ofSeconds(put.ttlSeconds()));
+    }
+
+    /** The id by which the client may repeat the request, or null. */
+    static byte @Nullable [] requestId(Context ctx) {
+        String text = ctx.header("Idempotency-Key");
+        if (text == null) {
+            return null;
+        }
+        byte[] id = text.getBytes(StandardCharsets.UTF_8);
+        if (id.length == 0 || id.length > REQUEST_ID_LENGTH_MAX) {
+            throw Problem.invalid("Idempotency-Key must have 1 to " + REQUEST_ID_LENGTH_MAX + " bytes, has " + id.length);
+        }
+        return id;
+    }
+
+    /** Adds what the client needs to know about a failed write: the key, or the operation whose condition does not hold. */
+    private Throwable explained(Context ctx, Throwable failure, List<Write> writes) {
+        if (failure instanceof DuplicateKeyException && writes.size() == 1) {
+            return new Problem(Problem.Kind.DUPLICATE_KEY, "Key '" + Shown.key(writes.get(0).key()) + "' already exists");
+        }
+        if (failure instanceof ConflictException conflict) {
+            if (Preconditions.areSent(ctx)) {
+                return Problems.failed(conflict, Problem.Kind.PRECONDITION_FAILED);
+            }
+            for (int i = 0; i < writes.size(); i++) {
+                if (writes.get(i).table().equals(conflict.condition().table())
+                        && Arrays.equals(writes.get(i).key(), conflict.key())) {
+                    return Problems.failed(conflict, Problem.Kind.CONFLICT).with("operation", i).with("operations", List.of(i));
+                }
+            }
+        }
+        return failure instanceof TimeoutException ? Problems.late(timeout.toMillis()) : failure;
+    }
+
+    /**
+     * Whether all tables are write-once, so that repeating the write has no further effect. A condition that held may fail
+     * the second time, because of the write itself.
+     */
+    private static boolean isWriteOnce(GuardedStore store, List<Write> writes, boolean ifUnknown) {
+        try {
+            for (Write write : writes) {
+                if (write.condition() != null || store.table(write.table()).policy() != TablePolicy.WRITE_ONCE) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (IOException | RuntimeException e) {
+            return ifUnknown;
+        }
+    }
+
+    private static byte[] single(Write write, Written written, String message) {
+        return Json.success(json -> {
+            json.writeStringField("message", message);
+            EntryJson.key(json, write.key(), write.encoding());
+            json.writeStringField("table", write.table().toString());
+            json.writeStringField("ledger_id", written.ledger());
+            EntryJson.commit(json, written.commit());
+        });
+    }
+
+    /** @param ledgers the ledger of each write. Writes to other ledgers than the first have no sequence yet */
+    private static byte[] many(Written written, List<String> ledgers) {
+        return Json.success(json -> {
+            json.writeNumberField("total_processed", ledgers.size());
+            json.writeStringField("ledger_id", written.ledger());
+            if (written.transaction() != null) {
+                json.writeStringField("tx_id", written.transaction());
+            }
+            EntryJson.place(json, written.commit());
+            json.writeArrayFieldStart("results");
+            long sequence = written.commit().sequence();
+            for (int i = 0; i < ledgers.size(); i++) {
+                json.writeStartObject();
+                json.writeNumberField("operation", i);
+                json.writeBooleanField("success", true);
+                if (ledgers.get(i).equals(written.ledger())) {
+                    json.writeNumberField("sequence_number", sequence++);
+                } else {
+                    json.writeStringField("ledger_id", ledgers.get(i));
+                }
+                json.writeEndObject();
+            }
+            json.writeEndArray();
+        });
+    }
+}

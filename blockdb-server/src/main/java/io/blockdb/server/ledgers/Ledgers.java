@@ -1,0 +1,35 @@
+package io.blockdb.server.ledgers;
+
+import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.node.Node;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All that a face can ask of whole ledgers. A server has one, because its parts answer other members.
+ *
+ * @param proofs receipts, checkpoints and keys
+ * @param blocks the blocks themselves
+ * @param reports verification, lists and figures
+ * @param upkeep erasures and backups
+ * @param members the members of the cluster
+ * @param holders the way to a ledger that this member does not hold
+ */
+public record Ledgers(Proofs proofs, Blocks blocks, Reports reports, Upkeep upkeep, Members members, Holders holders) {
+    /**
+     * The ledgers of a node.
+     *
+     * @param warnings where damage is reported
+     * @param backups the directory for backups; null if none are written
+     */
+    public static Ledgers of(Node node, InstantSource clock, Warnings warnings, @Nullable Path backups) {
+        return new Ledgers(
+                new Proofs(node),
+                new Blocks(node),
+                new Reports(node, new Integrity(node, clock, warnings)),
+                new Upkeep(node, backups),
+                new Members(node),
+                new Holders(node));
+    }
+}

@@ -1,0 +1,228 @@
+package io.blockdb.server.ledgers;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CommitRecord;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.ShardService;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.security.Caller;
+import io.blockdb.server.security.ForbiddenException;
+import io.blockdb.server.security.Guard;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
+import io.blockdb.shards.Ending;
+import io.blockdb.shards.Shards;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the proofs that LEDGER.md defines: receipts, checkpoints, consistency proofs, and the bundles of transactions.
+ *
+ * <p>Threading: any thread. Calls block.
+ */
+public final class Proofs {
+    /** A replica may have to read blocks back before it signs them. */
+    private static final Duration PATIENCE = Duration.ofSeconds(40);
+
+    private final Node node;
+    private final NodeShards.@Nullable Offered<Prover> provers;
+
+    Proofs(Node node) {
+        NodeShards shards = node.shards();
+        this.node = node;
+        this.provers = shards == null
+                ? null
+                : shards.offer(Prover.class, PATIENCE, shard -> new LedgerProver(shards.node(shard)));
+    }
+
+    private BlockDb database(Target target) throws IOException {
+        return node.ledger(target.shard()).database();
+    }
+
+    /** The caller with the rights that hold for what was just read of a ledger. Shard 0 has the rights itself. */
+    static Caller reader(Target target) throws IOException {
+        Guard guard = target.guard();
+        return target.shard() == 0 ? guard.now() : Task.await(guard.current(Consistency.LINEARIZABLE, 0));
+    }
+
+    /**
+     * The receipt of an entry of a key, or null if there is none.
+     *
+     * @param sequence the entry's sequence, or -1 for the newest entry
+     */
+    public @Nullable Receipt receipt(Target target, TableName table, byte[] key, long sequence, boolean cosigned)
+            throws IOException {
+        boolean unused = seesValue(target.guard().now(), table);
+        Receipt receipt = sequence < 0 ? database(target).receipt(table, key) : signed(target, sequence);
+        return receipt == null || !Arrays.equals(receipt.key(), key)
+                ? null
+                : shown(target, target.guard().now(), receipt, cosigned);
+    }
+
+    /** The receipt of the entry with a sequence. */
+    public Receipt receipt(Target target, long sequence, boolean cosigned) throws IOException {
+        Receipt receipt = signed(target, sequence);
+        return shown(target, reader(target), receipt, cosigned);
+    }
+
+    private Receipt signed(Target target, long sequence) throws IOException {
+        try {
+            return database(target).receipt(sequence);
+        } catch (IllegalArgumentException e) {
+            throw new StoreException(ErrorCode.NOT_FOUND, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private Receipt shown(Target target, Caller caller, Receipt receipt, boolean cosigned) throws IOException {
+        boolean reads = seesValue(caller, TableName.of(receipt.table()));
+        Receipt signed = cosigned
+                ? database(target).receipt(receipt.sequence(), node.ledger(target.shard()).cosignedCheckpoint())
+                : receipt;
+        return reads ? signed : signed.withheld();
+    }
+
+    /**
+     * A caller who may audit but not read gets the proof without the value. A caller who may do neither must not learn
+     * that the entry exists. The layout of the shards is as public as the verifier keys, because every verifier needs it.
+     */
+    private static boolean seesValue(Caller caller, TableName table) {
+        boolean reads = table.equals(ShardLayout.TABLE) || caller.mayRead(table);
+        if (!reads) {
+            caller.requireAudit();
+        }
+        return reads;
+    }
+
+    /** The newest checkpoint, or a new one if that has fewer blocks than asked. */
+    public Checkpoint checkpoint(Target target, long atLeast, boolean cosigned) throws IOException {
+        BlockDb db = database(target);
+        long blocks = db.snapshot().height() + 1;
+        if (atLeast > blocks) {
+            throw new StoreException(
+                    ErrorCode.NOT_FOUND, "there is no checkpoint of " + atLeast + " blocks: the ledger has " + blocks);
+        }
+        Checkpoint newest = cosigned ? node.ledger(target.shard()).cosignedCheckpoint() : db.newestCheckpoint();
+        return newest == null || newest.treeSize() < atLeast ? db.checkpoint() : newest;
+    }
+
+    /**
+     * Proves that the first {@code from} blocks are unchanged among the first {@code to}.
+     *
+     * @param to -1 for the newest checkpoint
+     */
+    public GrowthProof growth(Target target, long from, long to) throws IOException {
+        BlockDb db = database(target);
+        Checkpoint newest = db.newestCheckpoint();
+        if (newest == null || newest.treeSize() < from) {
+            newest = db.checkpoint();
+        }
+        long end = to < 0 ? newest.treeSize() : to;
+        return new GrowthProof(db.consistency(from, end), newest.treeSize() == end ? newest.note() : null);
+    }
+
+    /** As {@link BlockDb#keys}. */
+    public List<LedgerKey> keys(Target target) throws IOException {
+        return database(target).keys();
+    }
+
+    /** As {@link Node#rotateKey}. */
+    public KeyRotation rotateKey(Target target, boolean lost) throws IOException {
+        String unused = target.guard().confirmAdmin();
+        return node.ledger(target.shard()).rotateKey(lost);
+    }
+
+    private <R> R ask(int shard, ShardService.Call<Prover, R> call) throws IOException {
+        return provers == null ? call.on(new LedgerProver(node)) : provers.service().call(shard, call);
+    }
+
+    /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
+    public List<Prover.Signed> checkpoints(boolean cosigned) throws IOException {
+        ShardService.Call<Integer, Prover.Signed> sign = shard -> ask(shard, prover -> prover.checkpoint(cosigned));
+        NodeShards shards = node.shards();
+        return shards == null ? List.of(sign.on(0)) : shards.all().each(sign);
+    }
+
+    /** The proof of all that a transaction has written, or null unless a ledger has its commit. */
+    public @Nullable Bundle bundle(Guard guard, String id, boolean cosigned) throws IOException {
+        List<Bundle.Part> parts = new ArrayList<>();
+        for (int shard : completed(id)) {
+            Optional<Bundle.Part> part = ask(shard, prover -> Optional.ofNullable(prover.part(id, cosigned)));
+            if (part.isEmpty()) {
+                return null;
+            }
+            parts.add(part.get());
+        }
+        if (parts.isEmpty()) {
+            return null;
+        }
+        Bundle bundle = new Bundle(parts);
+        checkRights(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), bundle);
+        return bundle;
+    }
+
+    /** Finishes the parts of a committed transaction, and returns its shards, the home first. Decides nothing. */
+    private List<Integer> completed(String id) throws IOException {
+        NodeShards shards = node.shards();
+        if (shards == null) {
+            return List.of(0);
+        }
+        Shards all = shards.all();
+        Ending ending = all.decision(id);
+        if (ending == null) {
+            return List.of();
+        }
+        all.complete(id, ending);
+        List<Integer> used = new ArrayList<>(List.of(ending.shard()));
+        for (CommitRecord.Part part : Objects.requireNonNull(ending.decision()).parts()) {
+            used.add(all.layout().shardOf(part.ledger()));
+        }
+        return used;
+    }
+
+    /** The caller must be allowed to see every entry. The outcomes come with the entries. */
+    private static void checkRights(Caller caller, Bundle bundle) {
+        Bundle.Part home = bundle.parts().get(0);
+        List<byte[]> entries =
+                bundle.parts().stream().flatMap(part -> part.entries().stream()).toList();
+        for (byte[] entry : entries.isEmpty() ? List.of(home.outcome().entry()) : entries) {
+            if (!sees(caller, entry)) {
+                caller.requireAudit();
+            }
+        }
+        byte[] previous = home.previous();
+        if (previous != null && !sees(caller, previous)) {
+            throw new ForbiddenException(
+                    "the bundle includes the entry before the transaction, which you may not read:"
+                            + " ask an auditor for it");
+        }
+    }
+
+    private static boolean sees(Caller caller, byte[] entry) {
+        try {
+            EntryLeaf leaf = EntryLeaf.parse(entry, 0, entry.length);
+            return caller.mayAudit()
+                    || caller.mayRead(leaf.table())
+                    || (!caller.id().isEmpty() && caller.id().equals(leaf.author()));
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a replica has sent an invalid entry", e);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.blockdb.server.ledgers;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.blockdb.base.LedgerId;
+import io.blockdb.proof.Bundle;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What a member offers for each ledger that it holds. The member that asks checks the rights. */
+public interface Prover {
+    /** A checkpoint that covers every write that the ledger has acknowledged. */
+    Signed checkpoint(boolean cosigned) throws IOException;
+
+    /** What a transaction has written in the ledger; null unless it is committed or done there. */
+    Bundle.@Nullable Part part(String transaction, boolean cosigned) throws IOException;
+
+    /**
+     * A checkpoint.
+     *
+     * @param ledger its ledger
+     * @param treeSize the number of blocks that it covers
+     * @param note its signed text
+     * @param keys the verifier keys of the ledger
+     */
+    record Signed(
+            @JsonProperty("ledger_id") LedgerId ledger,
+            long treeSize,
+            @JsonProperty("checkpoint") String note,
+            @JsonProperty("vkeys") List<String> keys) {}
+}

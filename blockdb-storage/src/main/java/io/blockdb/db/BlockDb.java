@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import java.util.ArrayList;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.audit.Scrubber;
@@ -370,7 +371,8 @@ public final class BlockDb implements AutoCloseable {
      * Erases the value of one entry. From now on every read of the value throws {@link ErasedException}, also in older
      * snapshots, and a write-once key accepts no other value. When this returns, the erasure is recorded and durable.
      * The bytes of the value and its salt are overwritten shortly afterwards ({@link #awaitErased}). All proofs stay
-     * valid. Erasing a value again writes nothing, even with another reason.
+     * valid. Erasing a value again writes nothing, even with another reason. In the tables of the Redis protocol, the
+     * revisions that only change the value's expiry are erased with it.
      *
      * @param sequence sequence of the entry, as {@link #history} returns it
      * @param reason why the value is erased, at most 4,096 bytes of UTF-8. It stays in the ledger for good
@@ -380,7 +382,30 @@ public final class BlockDb implements AutoCloseable {
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
         checkOpen();
         erasing.check(table, key, sequence);
-        return writes.system(shard.erasuresOf(sequence, reason), author);
+        byte[] value = erasing.copiedValue(view(), table, key, sequence);
+        // The copies go first, so a repetition after a crash still knows the value. Others may be written meanwhile.
+        eraseCopies(table, key, sequence, value, reason, author);
+        Commit erasure = writes.system(shard.erasuresOf(sequence, reason), author);
+        eraseCopies(table, key, sequence, value, reason, author);
+        return erasure;
+    }
+
+    private void eraseCopies(
+            TableName table, byte[] key, long sequence, byte @Nullable [] value, String reason, String author)
+            throws IOException {
+        for (List<Long> copies; value != null && !(copies = erasing.copies(view(), table, key, sequence, value)).isEmpty(); ) {
+            List<Commit> erasures = new ArrayList<>();
+            for (int from = 0; from < copies.size(); from += Erasing.AT_ONCE) {
+                List<Operation> batch = new ArrayList<>();
+                for (long copy : copies.subList(from, Math.min(copies.size(), from + Erasing.AT_ONCE))) {
+                    batch.addAll(shard.erasuresOf(copy, reason));
+                }
+                erasures.add(writes.system(batch, author));
+            }
+            for (Commit erasure : erasures) {
+                awaitErased(erasure);
+            }
+        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import org.jspecify.annotations.Nullable;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.RefusedException.Reason;
@@ -31,6 +32,15 @@ final class Erasing {
 
     /** Files that an interrupted repair left beside a segment. */
     private static final Pattern LEFT_OVER = Pattern.compile("[0-9]{10}\\.seg\\..+");
+
+    /** The tables of the Redis protocol, where a change of the expiry writes the value again. */
+    private static final Pattern WITH_COPIES = Pattern.compile("redis(-[0-9]{1,2})?");
+
+    /** An erasure names its key and its reason. So many always fit into one batch. */
+    static final int AT_ONCE = 40;
+
+    private static final int PAGE_REVISIONS = 1_000;
+    private static final int PAGE_BYTES = 1 << 20;
 
     private final Engine engine;
     private final DataDirectory directory;
@@ -66,6 +76,44 @@ final class Erasing {
             throw refuse("the entry with sequence " + sequence + " belongs to another key of table '" + table
                     + "'; nothing was erased");
         }
+    }
+
+    /** The value of an entry if it can be erased and other entries may be copies of it; otherwise null. */
+    byte @Nullable [] copiedValue(View view, TableName table, byte[] key, long sequence) throws IOException {
+        List<Revision> first = WITH_COPIES.matcher(table.toString()).matches()
+                        && leaf(lastBlock.of(sequence), sequence).saltLength() > 0
+                ? view.history(table, key, sequence, 1, 0).revisions()
+                : List.of();
+        return first.isEmpty() ? null : first.get(0).value();
+    }
+
+    /**
+     * The copies of a value that can still be erased. A revision is a copy of the one before it if both have the same
+     * value, and one of them expires.
+     */
+    List<Long> copies(View view, TableName table, byte[] key, long sequence, byte[] value) throws IOException {
+        List<Long> run = new ArrayList<>();
+        boolean expiring = false;
+        for (long from = 0; from >= 0; ) {
+            HistoryPage page = view.history(table, key, from, PAGE_REVISIONS, PAGE_BYTES);
+            for (Revision revision : page.revisions()) {
+                long each = revision.sequence();
+                boolean present = Arrays.equals(revision.value(), value);
+                boolean same = present || revision.state() == Revision.State.ERASED;
+                if (!same || !(expiring || revision.expiresAt() != 0)) {
+                    if (each > sequence) {
+                        return run;
+                    }
+                    run.clear();
+                }
+                if (present && each != sequence && leaf(lastBlock.of(each), each).saltLength() > 0) {
+                    run.add(each);
+                }
+                expiring = same && revision.expiresAt() != 0;
+            }
+            from = page.next();
+        }
+        return run;
     }
 
     private static RefusedException refuse(String message) {

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,8 +31,9 @@ class OracleTest {
             "", "0", "1", "-5", "007", " 1", "hello", "9223372036854775807", "-9223372036854775808", "\0\r\n\u00ff");
     private static final List<String> NUMBERS =
             List.of("1", "-1", "0", "10", "100", "5000", "x", "", "9223372036854775807", "-9223372036854775808", "+1");
+    private static final List<String> PLACES = List.of("0", "1", "3", "30", "-1", "-2", "-30", "x");
     private static final List<String> PATTERNS =
-            List.of("*", "key:*", "key:?", "[a-c]", "[^a-c]*", "\\[x\\]", "?", "a*b", "key:[12", "*1", "");
+            List.of("*", "key:*", "key:?", "[a-c]", "[^a-c]*", "\\[x\\]", "?", "a*b", "key:[12", "*1", "", "**e*:[2-1]", "[^]", "[\\[]*", "k\\ey*");
 
     private static final Pattern TIME = Pattern.compile("(?<=:)[0-9]{6,13}\\b");
 
@@ -44,6 +46,16 @@ class OracleTest {
 
     @Test
     void answersAsRedisDoes() throws Exception {
+        compare(Map.of());
+    }
+
+    @Test
+    @Tag("full")
+    void answersAsRedisDoesWithShards() throws Exception {
+        compare(RedisFixture.threeShards());
+    }
+
+    private void compare(Map<String, String> settings) throws Exception {
         long seed = Seed.value();
         random = new Random(seed);
         int port = Ports.reserve();
@@ -60,7 +72,7 @@ class OracleTest {
                 .redirectErrorStream(true)
                 .redirectOutput(temp.resolve("redis.log").toFile())
                 .start();
-        try (RedisFixture server = RedisFixture.start(temp.resolve("data"), Map.of());
+        try (RedisFixture server = RedisFixture.start(temp.resolve("data"), settings);
                 RespClient ours = server.connect();
                 RespClient theirs = connect(port, redis)) {
             List<String> before = new ArrayList<>();
@@ -118,7 +130,7 @@ class OracleTest {
 
     private String[] command() {
         List<String> words = new ArrayList<>();
-        switch (random.nextInt(32)) {
+        switch (random.nextInt(42)) {
             case 0, 1, 2, 3 -> {
                 words.addAll(List.of("SET", key(), any(VALUES)));
                 for (int i = random.nextInt(4); i > 0; i--) {
@@ -162,6 +174,16 @@ class OracleTest {
             case 28 -> words.add(any(List.of("MULTI", "MULTI", "DISCARD", "UNWATCH")));
             case 29 -> words.add("EXEC");
             case 30 -> words.addAll(List.of(any(List.of("ECHO", "PING", "SETNX", "GETSET", "nothing", "SETEX")), "x"));
+            case 31 -> words.addAll(List.of("GETRANGE", key(), any(PLACES), any(PLACES)));
+            case 32 -> words.addAll(List.of("SETRANGE", key(), any(PLACES), any(VALUES)));
+            case 33 -> words.addAll(List.of("MSETNX", key(), any(VALUES), key(), any(VALUES)));
+            case 34 -> words.addAll(List.of(any(List.of("RENAME", "RENAMENX", "COPY")), key(), key()));
+            case 35 -> words.addAll(List.of("COPY", key(), key(), any(List.of("DB", "db", "REPLACE")), any(List.of("0", "1", "16", "x", "REPLACE"))));
+            case 36 -> words.addAll(List.of("GETEX", key(), any(List.of("EX", "px", "NX", "PERSIST")), seconds()));
+            case 37 -> words.addAll(List.of("GETEX", key(), any(List.of("PERSIST", "KEEPTTL", "EX"))));
+            case 38 -> words.addAll(List.of(any(List.of("EXPIRETIME", "PEXPIRETIME", "GETEX")), key()));
+            // Binary fractions, because Redis rounds others. No other command changes this key.
+            case 39 -> words.addAll(List.of("INCRBYFLOAT", "sum", any(List.of("0.5", "-1.25", "3e2", "+7.", "inf", "nan", " 1", "", "1x"))));
             default ->
                 words.addAll(any(List.of(
                         List.of("GET"),

@@ -113,6 +113,14 @@ class RedisSecurityTest {
     }
 
     @Test
+    void aCommandBehindTheLoginMayBeLong() throws IOException {
+        try (RedisFixture server = start(Map.of());
+                RespClient client = server.connect()) {
+            assertEquals("+OK :0", client.say("AUTH " + token, "EXISTS" + " key".repeat(20)));
+        }
+    }
+
+    @Test
     void speaksTls() throws Exception {
         Identity identity = Identity.make(temp, "EC", "server");
         Path certificate = temp.resolve("server.crt");

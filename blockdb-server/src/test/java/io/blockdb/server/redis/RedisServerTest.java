@@ -1,46 +1,65 @@
 package io.blockdb.server.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.testing.Directories;
+import io.blockdb.testing.Sample;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.URI;
-import java.net.URLConnection;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests what a ledger adds to the Redis protocol, and the bytes that clients send and get. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RedisServerTest {
-    @TempDir
-    private static Path directory;
+    private Path directory;
+    private RedisFixture server;
 
-    private static RedisFixture server;
+    Map<String, String> settings() throws IOException {
+        return Map.of();
+    }
 
     @BeforeAll
-    static void start() throws IOException {
-        server = RedisFixture.start(directory, Map.of());
+    void start(@TempDir Path temp) throws IOException {
+        directory = temp;
+        server = RedisFixture.start(directory, settings());
     }
 
     @AfterAll
-    static void stop() throws IOException {
+    void stop() throws IOException {
         server.close();
     }
 
-    private static String http(String path) throws IOException {
-        try (InputStream in = URI.create("http://127.0.0.1:" + server.httpPort() + path)
-                .toURL()
-                .openStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
+    private String http(String path) throws IOException {
+        return server.http("GET", path, "");
+    }
+
+    private String post(String path, String json) throws IOException {
+        return server.http("POST", path, json);
+    }
+
+    /** The values of a key's revisions, with a minus for one that has none. */
+    static String history(RespClient client, String key) throws IOException {
+        return Pattern.compile("\"value\", (?:nil|\"([^\"]*))")
+                .matcher(client.ask("BLOCKDB.HISTORY", key))
+                .results()
+                .map(value -> Objects.requireNonNullElse(value.group(1), "-"))
+                .collect(Collectors.joining(" "));
     }
 
     @Test
@@ -63,38 +82,6 @@ class RedisServerTest {
         }
         assertTrue(history.indexOf("\"kind\":\"delete\"", at) > 0, history);
         assertTrue(http("/api/v1/receipt/pipelined?table=redis-3").contains("\"checkpoint\""));
-    }
-
-    @Test
-    void aWriteDoesNotOvertakeOneThatWaitsForALock() throws Exception {
-        try (RespClient client = server.connect()) {
-            assertEquals("+OK", client.ask("SET", "locked", "0"));
-            String transaction =
-                    "/api/v1/tx/" + post("/api/v1/tx", "{}").replaceAll("(?s).*\"tx_id\":\"([^\"]+).*", "$1");
-            post(transaction + "/get", "{\"table\":\"redis\",\"key\":\"locked\",\"for_update\":true}");
-
-            client.raw(RespClient.latin("MSET locked 1 ordered 1\r\nSET ordered 2\r\nSET ordered 3\r\n"));
-            while (!http("/cluster/locks").contains("a write")) {
-                Thread.sleep(1);
-            }
-            post(transaction + "/commit", "{}");
-
-            assertEquals("+OK+OK+OK", client.reply() + client.reply() + client.reply());
-        }
-        String history = http("/api/v1/history/ordered?table=redis");
-        assertTrue(history.matches("(?s).*\"value\":\"1\".*\"value\":\"2\".*\"value\":\"3\".*"), history);
-    }
-
-    private static String post(String path, String json) throws IOException {
-        URLConnection connection = URI.create("http://127.0.0.1:" + server.httpPort() + path)
-                .toURL()
-                .openConnection();
-        connection.setDoOutput(true);
-        connection.setRequestProperty("Content-Type", "application/json");
-        connection.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
-        try (InputStream in = connection.getInputStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
     }
 
     @Test
@@ -231,6 +218,146 @@ class RedisServerTest {
             assertEquals("push [\"pmessage\", \"n?ws\", \"news\", \"hello\"]", modern.reply());
             assertEquals("[\"unsubscribe\", \"news\", :0]", old.ask("UNSUBSCRIBE"));
             assertEquals("+PONG", old.ask("PING"));
+        }
+    }
+
+    @Test
+    void pipelinedWritesAreWrittenOnceAndInOrderBesideRefusedOnes() throws IOException {
+        try (RespClient client = server.connect();
+                RespClient other = server.connect()) {
+            assertEquals("+OK", client.say("SET first 1"));
+            for (int i = 0; i < Sample.size(8, 200); i++) {
+                String key = "once" + i;
+                other.send("SET", "brief-of-other", "1", "PX", "1");
+                assertEquals(
+                        "+OK +OK +OK +OK +OK",
+                        client.say("SET brief 1 PX 1", "SET " + key + " 1", "SET " + key + " 2", "PSETEX brief 1 2", "SET " + key + " 3"));
+                assertEquals("+OK", other.reply());
+                assertEquals("1 2 3", history(client, key));
+            }
+        }
+    }
+
+    @Test
+    void aRefusedCommandChangesNothing() throws IOException {
+        try (RespClient client = server.connect()) {
+            client.send("SET", "beside", "1");
+            client.send("MSET", "half", "1", "other-half", "x".repeat((4 << 20) + 1));
+            assertEquals("+OK", client.reply());
+            assertTrue(client.reply().startsWith("-ERR a value has at most"));
+            assertEquals("[\"1\", nil]", client.say("MGET beside half"));
+        }
+    }
+
+    @Test
+    void severalKeysChangeTogether() throws IOException {
+        try (RespClient client = server.connect();
+                RespClient other = server.connect()) {
+            assertEquals("+OK +OK", client.say("SELECT 4", "MSET a 1 b 2 c 3 d 4 e 5 f 6"));
+            assertEquals(
+                    "[\"1\", \"6\", nil] :0 :1 +OK :1",
+                    client.say("MGET a f g", "MSETNX g 7 f 0", "MSETNX g 7 h 8", "RENAME h i", "COPY i j DB 5"));
+            assertEquals(
+                    "+OK +OK +QUEUED +QUEUED +QUEUED +QUEUED +QUEUED [:2, :2, \"x\", :7, [\"2\", nil]]",
+                    client.say("WATCH a b c d", "MULTI", "DEL e f h", "INCR a", "ECHO x", "APPEND b 000000", "MGET a e", "EXEC"));
+            assertEquals("+OK", client.say("WATCH a b c d"));
+            assertEquals("+OK +OK +OK \"8\"", other.say("SELECT 4", "SET d 0", "SELECT 5", "GET j"));
+            assertEquals("+OK +QUEUED nil \"2\" :6", client.say("MULTI", "SET a lost", "EXEC", "GET a", "DBSIZE"));
+        }
+    }
+
+    @Test
+    void aScanVisitsEveryKeyOnce() throws IOException {
+        try (RespClient client = server.connect()) {
+            List<String> keys = IntStream.range(10, 40).mapToObj(i -> "k" + i).toList();
+            assertEquals("+OK +OK :1", client.say("SELECT 6", "MSET " + String.join(" v ", keys) + " v", "EXPIRE k10 5000"));
+            List<String> found = new ArrayList<>();
+            Set<Long> shards = new HashSet<>();
+            long cursor = 0;
+            do {
+                String[] page = client.say("SCAN " + cursor + " COUNT 2").split("\\W+");
+                cursor = Long.parseLong(page[1]);
+                shards.add(cursor >> 47);
+                found.addAll(List.of(page).subList(2, page.length));
+            } while (cursor != 0);
+            assertEquals(keys, found);
+            assertEquals(settings().isEmpty(), shards.size() == 1, shards.toString());
+            assertEquals("-ERR invalid cursor -ERR invalid cursor", client.say("SCAN 1", "SCAN " + (9L << 47)));
+            assertTrue(client.say("INFO keyspace").matches("(?s).*\ndb6:keys=30,expires=1,avg_ttl=[45][0-9]{6}\r.*"));
+        }
+    }
+
+    @Test
+    void takesMoreKeysThanABatchHolds() throws IOException {
+        try (RespClient client = server.connect()) {
+            String keys = IntStream.range(0, 10_001).mapToObj(i -> "many" + i).collect(Collectors.joining(" "));
+            assertTrue(client.say("MSET " + keys.replace(" ", " v ") + " v").startsWith("-ERR at most 10000 keys"));
+            assertEquals("+OK :3 :0", client.say("MSET many0 v many5000 v many10000 v", "DEL " + keys, "EXISTS many0 many10000"));
+        }
+    }
+
+    @Test
+    void aFarExpiryIsTheLatestThatTheLedgerHolds() throws IOException {
+        try (RespClient client = server.connect()) {
+            assertEquals(
+                    "+OK :9007199254740 :1 \"v\" :9007199254740",
+                    client.say("SET far v EX 9999999999", "PEXPIRETIME far", "PEXPIREAT far " + Long.MAX_VALUE, "GETEX far EXAT 99999999999", "PEXPIRETIME far"));
+        }
+    }
+
+    @Test
+    void decimalsAreExact() throws IOException {
+        try (RespClient client = server.connect()) {
+            assertEquals(
+                    "\"1000000.1\" \"1000000.2\" \"0\" -ERR value is not a valid float",
+                    client.say("INCRBYFLOAT sum 1000000.10", "INCRBYFLOAT sum .1", "INCRBYFLOAT sum -1.0000002e6", "INCRBYFLOAT sum 1e999999999"));
+        }
+    }
+
+    @Test
+    void anErasureReachesTheCopiesThatExpireMade() throws IOException {
+        String secret = "born-on-the-third-of-May";
+        try (RespClient client = server.connect()) {
+            client.say("SET person before EX 1000", "SET person " + secret, "EXPIRE person 1000", "PERSIST person", "GETEX person EX 2000", "SET person after KEEPTTL");
+            String[] revisions = client.say("BLOCKDB.HISTORY person").split("\"sequence\", :");
+            String third = revisions[3].split(",")[0];
+            assertEquals(3, client.say("BLOCKDB.HISTORY person FROM " + third + " COUNT 2").split("sequence").length);
+            post("/api/v1/erase", "{\"table\":\"redis\",\"key\":\"person\",\"reason\":\"asked\",\"sequence_number\":" + third + "}");
+            assertEquals("before - - - - after", history(client, "person"));
+            assertEquals(List.of(), Directories.filesWith(directory, secret));
+        }
+    }
+
+    @Test
+    void noMessageFollowsTheEndOfItsSubscription() throws IOException {
+        try (RespClient listener = server.connect();
+                RespClient sender = server.connect()) {
+            for (int round = 0; round < Sample.size(30, 1_000); round++) {
+                assertEquals("[\"subscribe\", \"busy\", :1]", listener.say("SUBSCRIBE busy"));
+                assertEquals(":1", sender.say("PUBLISH busy first"));
+                sender.raw(RespClient.latin("PUBLISH busy more\r\n".repeat(50)));
+                assertEquals("[\"message\", \"busy\", \"first\"]", listener.say("UNSUBSCRIBE"));
+                while (!listener.reply().startsWith("[\"unsubscribe")) {
+                    Thread.onSpinWait();
+                }
+                for (int i = 0; i < 50; i++) {
+                    sender.reply();
+                }
+                assertEquals("+PONG", listener.say("PING"));
+            }
+        }
+    }
+
+    @Test
+    void tellsAboutSubscriptions() throws IOException {
+        try (RespClient listener = server.connect();
+                RespClient client = server.connect()) {
+            listener.say("SUBSCRIBE told:a", "SUBSCRIBE told:b", "PSUBSCRIBE told:*");
+            assertEquals(
+                    "[\"told:a\"] [\"told:b\", :1, \"told:c\", :0]",
+                    client.say("PUBSUB CHANNELS told:[^b]", "PUBSUB NUMSUB told:b told:c"));
+            assertNotEquals(":0", client.say("PUBSUB NUMPAT"));
+            assertTrue(client.info("clients", "connected_clients") >= 2);
         }
     }
 }

@@ -36,6 +36,25 @@ final class RespClient implements AutoCloseable {
         return reply();
     }
 
+    /** Sends commands at once, each as words with spaces between them, and returns their replies with spaces between. */
+    String say(String... commands) throws IOException {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        for (String command : commands) {
+            all.writeBytes(encoded(command.split(" ", -1)));
+        }
+        raw(all.toByteArray());
+        List<String> replies = new ArrayList<>();
+        while (replies.size() < commands.length) {
+            replies.add(reply());
+        }
+        return String.join(" ", replies);
+    }
+
+    /** A number that {@code INFO} reports. */
+    long info(String section, String field) throws IOException {
+        return Long.parseLong(ask("INFO", section).replaceAll("(?s).*\n" + field + ":([0-9]+).*", "$1"));
+    }
+
     void send(String... words) throws IOException {
         raw(encoded(words));
     }

@@ -1,0 +1,85 @@
+package io.blockdb.server.redis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.db.TablePolicy;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The order of pipelined writes that wait or are refused, and pipelines that are sent before any reply is read. */
+class PipelineTest {
+    private static RedisFixture server;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws IOException {
+        try (BlockDb db = BlockDb.open(directory, Options.defaults())) {
+            db.createTable(RedisTables.of(1), TablePolicy.VERSIONED, false);
+            db.createUniqueIndex(RedisTables.of(1), "numbers", "n", "");
+            db.put(RedisTables.of(2), new byte[1], new byte[1]);
+        }
+        server = RedisFixture.start(directory, Map.of());
+    }
+
+    @AfterAll
+    static void stop() throws IOException {
+        server.close();
+    }
+
+    @Test
+    void aWriteDoesNotOvertakeOneThatWaitsForALock() throws IOException {
+        try (RespClient client = server.connect()) {
+            assertEquals("+OK", client.say("SET locked 0"));
+            String transaction = "/api/v1/tx/"
+                    + server.http("POST", "/api/v1/tx", "{}").replaceAll("(?s).*\"tx_id\":\"([^\"]+).*", "$1");
+            server.http("POST", transaction + "/get", "{\"table\":\"redis\",\"key\":\"locked\",\"for_update\":true}");
+            client.raw(RespClient.latin("MSET locked 1 ordered 1\r\nSET ordered 2\r\nSET ordered 3\r\n"));
+            while (!server.http("GET", "/cluster/locks", "").contains("a write")) {
+                Thread.yield();
+            }
+            server.http("POST", transaction + "/commit", "{}");
+            assertEquals("+OK+OK+OK", client.reply() + client.reply() + client.reply());
+            assertEquals("1 2 3", RedisServerTest.history(client, "ordered"));
+        }
+    }
+
+    @Test
+    void aUniqueIndexRefusesOnlyTheCommandThatBreaksIt() throws IOException {
+        try (RespClient client = server.connect()) {
+            assertEquals("+OK +OK", client.say("SELECT 1", "SET one {\"n\":1}"));
+            String replies = client.say("SET k 1", "SET two {\"n\":1}", "SET k 2", "SET k 3");
+            assertTrue(replies.matches("\\+OK -ERR [^+]*unique[^+]* \\+OK \\+OK"), replies);
+            assertEquals("1 2 3", RedisServerTest.history(client, "k"));
+        }
+    }
+
+    @Test
+    void aWriteOnceTableTakesNoWrites() throws IOException {
+        try (RespClient client = server.connect()) {
+            assertTrue(client.say("SELECT 2", "SET k 1").startsWith("+OK -ERR table 'redis-2' is write-once"));
+        }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void aClientMaySendEverythingBeforeItReads() throws IOException {
+        // Both directions exceed what the buffers of a connection hold.
+        int count = 20_000;
+        String text = "x".repeat(1_000);
+        try (RespClient client = server.connect()) {
+            client.raw(RespClient.latin(("ECHO " + text + "\r\n").repeat(count)));
+            for (int i = 0; i < count; i++) {
+                assertEquals('"' + text + '"', client.reply());
+            }
+            assertEquals("+PONG", client.say("PING"));
+        }
+    }
+}

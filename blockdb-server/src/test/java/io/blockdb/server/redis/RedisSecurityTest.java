@@ -1,5 +1,6 @@
 package io.blockdb.server.redis;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -117,6 +118,24 @@ class RedisSecurityTest {
         try (RedisFixture server = start(Map.of());
                 RespClient client = server.connect()) {
             assertEquals("+OK :0", client.say("AUTH " + token, "EXISTS" + " key".repeat(20)));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    @Timeout(60)
+    void aLoginEndsWithItsToken() throws IOException {
+        String brief;
+        try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults())) {
+            Principal guest = add(db, "guest", Grant.of(Role.READER));
+            brief = db.principals().createToken(guest.id(), "", db.expiryAfter(Duration.ofSeconds(5)), "").text().reveal();
+        }
+        try (RedisFixture server = start(Map.of());
+                RespClient client = server.connect()) {
+            assumeTrue(client.ask("AUTH", brief).equals("+OK"), "the token has expired before the server started");
+            while (!client.ask("GET", "a").equals(MISSING)) {
+                assertFalse(Thread.interrupted(), "the client is still admitted");
+            }
         }
     }
 

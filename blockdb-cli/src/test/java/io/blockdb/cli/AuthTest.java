@@ -207,7 +207,7 @@ final class AuthTest {
         cli.run("auth", "add-principal", "root", "--role", "admin").done();
         String admin = cli.run("auth", "token", "create", "root").done().strip();
         ServerConfig config = ServerConfig.of(
-                Map.of("database.data_dir", cli.directory().toString(), "server.port", "0", "auth.enabled", "true"));
+                Map.of("database.data_dir", cli.directory().toString(), "server.port", "0", "auth.enabled", "true", "auth.password_rounds", "100000"));
         try (Server server = Server.start(config)) {
             CliHarness remote = new CliHarness(temp.resolve("none"))
                     .unset("BLOCKDB_DATA_DIR")

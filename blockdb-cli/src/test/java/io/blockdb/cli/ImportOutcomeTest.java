@@ -34,7 +34,8 @@ final class ImportOutcomeTest {
     }
 
     private static void check(Result result, int exit, String summary, String err) {
-        assertEquals(err, result.err());
+        // An import that takes long also reports its progress.
+        assertEquals(err, result.err().replaceAll("(?m)^Importing .*\n", ""));
         assertTrue(result.out().endsWith(": " + summary + "\n"), result.out());
         assertEquals(exit, result.exit());
     }

@@ -87,8 +87,7 @@ class HostedStoresTest {
         Node open(Path directory) throws IOException {
             ServerConfig config = ServerConfig.of(Map.of(
                     "database.data_dir", directory.toString(),
-                    "server.port", Integer.toString(Ports.reserve()),
-                    "cluster.raft_port", Integer.toString(Ports.reserve()),
+                    "server.port", Integer.toString(Ports.reserveForMember()),
                     "cluster.shards", "3"));
             return MemberNode.start(config, config.options());
         }

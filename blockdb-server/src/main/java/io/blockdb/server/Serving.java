@@ -63,7 +63,7 @@ record Serving(
                 startNode(config, handles.options(config).withTimings(timings).withEnvironment(environment));
         MemoryBudget memory = MemoryBudget.ofHeap();
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
-        Feed feed = Feed.of(node, FeedLimits.of(config.limits()));
+        Feed feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
         feed.bindTo(metrics);
         metrics.gauge("blockdb_client_memory_bytes", "Memory that is held for clients.", memory::taken);
         metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);

@@ -4,6 +4,7 @@ import io.blockdb.server.feed.WatchRefusedException.Reason;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
+import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,20 +60,23 @@ public final class Feed implements AutoCloseable {
 
     /** Starts the feed. It must be closed before the database. */
     public Feed(FeedSource source, FeedLimits limits) {
-        this(limits, host -> new LedgerFeeder(source, host));
+        this(limits, MemoryBudget.ofHeap(), host -> new LedgerFeeder(source, host));
     }
 
     /** Starts the feed of a node, over all its shards if it has some. It must be closed before the node. */
-    public static Feed of(Node node, FeedLimits limits) {
+    public static Feed of(Node node, FeedLimits limits, MemoryBudget memory) {
         NodeShards shards = node.shards();
-        return shards == null
-                ? new Feed(new DatabaseSource(node), limits)
-                : new Feed(limits, host -> new ShardFeeder(new ClusterSources(shards), limits, host));
+        return new Feed(
+                limits,
+                memory,
+                host -> shards == null
+                        ? new LedgerFeeder(new DatabaseSource(node), host)
+                        : new ShardFeeder(new ClusterSources(shards), limits, host));
     }
 
-    Feed(FeedLimits limits, Function<Feeder.Host, Feeder> feeding) {
+    Feed(FeedLimits limits, MemoryBudget memory, Function<Feeder.Host, Feeder> feeding) {
         this.limits = limits;
-        this.room = new HeapRoom(limits.bytes());
+        this.room = new HeapRoom(limits.bytes(), memory.forRequest());
         this.workers = pool("feed-behind-", limits.workers());
         this.senders = pool("feed-send-", limits.workers());
         this.feeder = feeding.apply(new Feeder.Host(workers, senders, events, this::fallen, this::cut, this::tick));

@@ -1,5 +1,6 @@
 package io.blockdb.server.feed;
 
+import io.blockdb.service.MemoryBudget;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -9,23 +10,23 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class HeapRoom {
     private final long max;
+    private final MemoryBudget.Account memory;
     private final AtomicLong taken = new AtomicLong();
 
-    HeapRoom(long max) {
+    /** @param memory counts the same bytes against the budget of the whole server */
+    HeapRoom(long max, MemoryBudget.Account memory) {
         this.max = max;
+        this.memory = memory;
     }
 
     /** Takes this many bytes if they are available, or if nothing else is taken. */
     boolean take(int bytes) {
-        for (; ; ) {
-            long before = taken.get();
-            if (before > 0 && before + bytes > max) {
-                return false;
-            }
-            if (taken.compareAndSet(before, before + bytes)) {
-                return true;
-            }
+        long before = taken.getAndAdd(bytes);
+        if ((before + bytes <= max && memory.tryTake(bytes)) || before == 0) {
+            return true;
         }
+        taken.addAndGet(-bytes);
+        return false;
     }
 
     /** Takes this many bytes even if they are not available. Only for a few bytes. */
@@ -36,6 +37,7 @@ final class HeapRoom {
     /** Releases bytes. */
     void give(long bytes) {
         taken.addAndGet(-bytes);
+        memory.give(bytes);
     }
 
     long taken() {

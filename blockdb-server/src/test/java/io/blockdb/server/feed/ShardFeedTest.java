@@ -14,6 +14,7 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.raft.NotServedException;
 import io.blockdb.raft.ShardService;
 import io.blockdb.server.feed.WatchRefusedException.Reason;
+import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -91,7 +92,7 @@ class ShardFeedTest {
     }
 
     private Feed feed(FeedLimits limits) {
-        return new Feed(limits, host -> new ShardFeeder(sources, limits, host));
+        return new Feed(limits, MemoryBudget.ofHeap(), host -> new ShardFeeder(sources, limits, host));
     }
 
     private static byte[] bytes(String text) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.service.MemoryBudget;
 import io.blockdb.testing.Seed;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,7 +32,7 @@ final class TableWatchersTest {
 
     private static Watcher watcher(Selection selection) {
         WatchRequest request = new WatchRequest(selection, FeedFixture.EVERYTHING, false, -1, null);
-        return new Watcher(request, Wire.open(), new HeapRoom(1), 1, new Nobody());
+        return new Watcher(request, Wire.open(), new HeapRoom(1, MemoryBudget.ofHeap().forRequest()), 1, new Nobody());
     }
 
     private static byte[] bytes(Random random, int lengthMax) {

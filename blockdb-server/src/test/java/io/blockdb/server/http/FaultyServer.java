@@ -46,7 +46,7 @@ final class FaultyServer implements AutoCloseable {
                 config.database().diskWatermark());
         this.metrics = new Metrics(node, timings, warnings, "1.2.3");
         MemoryBudget memory = MemoryBudget.ofHeap();
-        this.feed = Feed.of(node, FeedLimits.of(config.limits()));
+        this.feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
         this.transactions = new OpenTransactions(node, config.limits(), memory);
         this.http = new Api(
                         config,

@@ -137,10 +137,10 @@ class OpenApiTest {
     /** Only the source code shows which query parameters the server reads. */
     @Test
     void everyParameterThatIsReadIsDescribed() throws IOException {
-        Pattern read = Pattern.compile("(?:queryParam\\(|(?:number|truth|bytes)\\(\\s*ctx,\\s*)\"([a-z_]+)\"");
+        Pattern read = Pattern.compile("(?:queryParam\\(|(?:number|truth|needed|bytes)\\(\\s*(?:ctx|texts),\\s*)\"([a-z_]+)\"");
         Set<String> inSource = new TreeSet<>();
-        try (Stream<Path> files = Files.list(Path.of("src/main/java/io/blockdb/server/http"))) {
-            for (Path file : files.toList()) {
+        try (Stream<Path> files = Files.walk(Path.of("src/main/java/io/blockdb/server/http"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
                 Matcher matcher = read.matcher(Files.readString(file));
                 while (matcher.find()) {
                     inSource.add(matcher.group(1));

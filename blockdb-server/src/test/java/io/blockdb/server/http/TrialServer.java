@@ -150,6 +150,10 @@ final class TrialServer implements AutoCloseable {
         return node;
     }
 
+    List<Route> routes() {
+        return http.routes();
+    }
+
     int port() {
         return http.port();
     }

@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
+import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Receipt;
 import io.blockdb.server.http.Access;
 import io.blockdb.server.http.Asked;
@@ -104,7 +105,8 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
 
     private void checkpoint(Context ctx, Target target) throws IOException {
         long atLeast = Asked.number(ctx, "at_least", 0, Long.MAX_VALUE, 0);
-        ctx.contentType(NOTE_TYPE).result(proofs.checkpoint(target, atLeast, Asked.truth(ctx, "cosigned")).note());
+        Checkpoint checkpoint = proofs.checkpoint(target, atLeast, Asked.truth(ctx, "cosigned"));
+        ctx.contentType(NOTE_TYPE).result(checkpoint.note());
     }
 
     private void checkpoints(Context ctx) throws IOException {

@@ -185,6 +185,12 @@ final class Group {
         return away == null ? List.of() : away.getPeers();
     }
 
+    /** As {@link #peers}, and while the members change also those from before. */
+    List<RaftPeer> everybody() {
+        RaftServer.Division division = division();
+        return List.copyOf(division == null ? peers() : division.getRaftConf().getAllPeers());
+    }
+
     /** All members but this process. */
     List<RaftPeer> others() {
         return peers().stream().filter(peer -> !isSelf(peer)).toList();

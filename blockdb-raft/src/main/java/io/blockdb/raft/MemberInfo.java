@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param holdsErased whether its ledger or Raft log may still hold a value whose erasure it has applied
  * @param erasedBlocks a member with at least this many blocks has applied all erasures that this one knows
  * @param details what older releases do not say
+ * @param upgraded ids in Raft of the members that it knows to be upgraded, its own included; empty from an older release
  */
 record MemberInfo(
         String nodeId,
@@ -53,11 +54,12 @@ record MemberInfo(
         long time,
         boolean holdsErased,
         long erasedBlocks,
-        Details details) {
+        Details details,
+        List<String> upgraded) {
     private static final int VERSION = 1;
 
     /**
-     * The end of the message, which older releases do not read. It is encoded by {@link Wire}, so it never changes.
+     * A part of the message that older releases do not read. It is encoded by {@link Wire}, so it never changes.
      *
      * @param peerId its id in Raft
      * @param problem why it does not serve or is not up to date; empty if it is well
@@ -85,7 +87,8 @@ record MemberInfo(
     }
 
     /** What this member says now. */
-    static MemberInfo of(MemberConfig config, Group group, Engine engine, LogPurge purge, Details details) {
+    static MemberInfo of(
+            MemberConfig config, Group group, Engine engine, LogPurge purge, Details details, List<String> upgraded) {
         LedgerPoint head = engine.head();
         RaftServer.Division division = group.division();
         AppliedPoint erased = purge.erased();
@@ -107,7 +110,8 @@ record MemberInfo(
                 config.options().environment().clock().micros(),
                 engine.pendingErasures() > 0 || purge.holdsErased(),
                 erased == null ? 0 : erased.blocks(),
-                details);
+                details,
+                upgraded);
     }
 
     /** Whether it is a member, and not another server at its address. An older release tells only its name. */
@@ -152,6 +156,7 @@ record MemberInfo(
         out.u8(holdsErased ? 1 : 0);
         out.i64(erasedBlocks);
         Wire.write(out, Details.class, details);
+        text(out, String.join(" ", upgraded));
         return out.toBytes();
     }
 
@@ -182,7 +187,8 @@ record MemberInfo(
                 in.i64(),
                 in.remaining() > 0 && Wire.read(in, Details.class) instanceof Details details
                         ? details
-                        : Details.UNKNOWN);
+                        : Details.UNKNOWN,
+                in.remaining() > 0 ? List.of(text(in).split(" ", -1)) : List.of());
     }
 
     private static void text(ByteWriter out, String text) {

@@ -36,10 +36,13 @@ final class Membership {
     private final Group group;
     private final Channels channels;
     private final Roster roster;
+    private final RulesGate gate;
+    private final List<String> founders;
     private final Supplier<CompletableFuture<Void>> current;
     private final Consumer<String> removed;
 
     /**
+     * @param founders Raft addresses of the servers that this one was told to form the cluster with
      * @param current completes once this member knows everything that was committed before
      * @param removed gets the name of each member that this one has removed as the leader
      */
@@ -47,11 +50,15 @@ final class Membership {
             Group group,
             Channels channels,
             Roster roster,
+            RulesGate gate,
+            List<String> founders,
             Supplier<CompletableFuture<Void>> current,
             Consumer<String> removed) {
         this.group = group;
         this.channels = channels;
         this.roster = roster;
+        this.gate = gate;
+        this.founders = founders;
         this.current = current;
         this.removed = removed;
     }
@@ -118,6 +125,7 @@ final class Membership {
         if (newcomer.group() != null && !newcomer.group().equals(own.group())) {
             throw new MemberRefusedException("'" + nodeId + "' belongs to another cluster");
         }
+        admit(newcomer);
         MemberService.invite(channels.to(raftAddress), own.raftAddress(), ANSWER_MILLIS);
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
         while (group.find(nodeId) == null || group.isChanging()) {
@@ -244,12 +252,21 @@ final class Membership {
             requireGone(known, change);
             next.remove(known);
             freeAddress(next, change);
-            next.add(Group.peer(change.peerId(), change.raftAddress()));
+            RaftPeer newcomer = Group.peer(change.peerId(), change.raftAddress());
+            admit(roster.ask(newcomer));
+            next.add(newcomer);
         }
         group.setPeers(peers, next);
         if (known != null && change.removes()) {
             dismiss(known);
             removed.accept(change.nodeId());
+        }
+    }
+
+    /** The servers that form a cluster join one after the other, so any of them may run an older release. */
+    private void admit(@Nullable MemberInfo newcomer) throws MemberRefusedException {
+        if (newcomer != null && !founders.contains(newcomer.raftAddress())) {
+            gate.admit(newcomer);
         }
     }
 

@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  *     and then for each operation: u8 type | its fields in the order of {@link #write} | u8 length of the salt | salt
  * </pre>
  *
+ * <p>The type 27 has no fields, and counts as a condition. A batch without it is decided {@link Batch#byFormerRules by the former
+ * rules}, as it was when older releases proposed it.
+ *
  * <p>A text and an array of bytes begin with their length as a varint. Members of different releases read each other's entries, so
  * a type never changes; a new one gets the next number. A member that does not know a type stops there until it is
  * updated, so it never decides otherwise than the others.
@@ -65,6 +68,7 @@ final class ProposalCodec {
     private static final int DECIDE = 24;
     private static final int END_PART = 25;
     private static final int DECLARE_SHARDS = 26;
+    private static final int CURRENT_RULES = 27;
 
     private ProposalCodec() {}
 
@@ -79,7 +83,11 @@ final class ProposalCodec {
                 out.bytes(requestId);
             }
             List<Operation> operations = batch.operations();
-            out.varint(batch.conditions().size() + operations.size());
+            boolean marked = !batch.hasFormerRules() && dependsOnRules(batch);
+            out.varint((marked ? 1 : 0) + batch.conditions().size() + operations.size());
+            if (marked) {
+                out.u8(CURRENT_RULES);
+            }
             for (Condition condition : batch.conditions()) {
                 write(out, condition);
             }
@@ -89,6 +97,11 @@ final class ProposalCodec {
                 out.u8(salt.length).bytes(salt);
             }
         }
+    }
+
+    /** Whether the former rules may decide a batch otherwise than the current ones. */
+    static boolean dependsOnRules(Batch batch) {
+        return !batch.conditions().isEmpty() || batch.operations().stream().anyMatch(Operation.Erase.class::isInstance);
     }
 
     private static void write(ByteWriter out, Condition condition) {
@@ -253,9 +266,12 @@ final class ProposalCodec {
         List<Operation> operations = new ArrayList<>(count);
         List<byte[]> salts = new ArrayList<>(count);
         List<Condition> conditions = new ArrayList<>(0);
+        boolean marked = false;
         for (int i = 0; i < count; i++) {
             int type = in.u8();
-            if (type == UNCHANGED) {
+            if (type == CURRENT_RULES) {
+                marked = true;
+            } else if (type == UNCHANGED) {
                 conditions.add(new Condition.Unchanged(table(in), in.sized(), in.i64()));
             } else if (type == ABSENT) {
                 conditions.add(new Condition.Absent(table(in), in.sized()));
@@ -267,7 +283,8 @@ final class ProposalCodec {
                 salts.add(in.bytes(in.u8()));
             }
         }
-        return new Batch(author, operations, salts, requestId, conditions).prepare();
+        Batch batch = new Batch(author, operations, salts, requestId, conditions).prepare();
+        return marked ? batch : batch.byFormerRules();
     }
 
     private static Operation readOperation(int type, ByteReader in) throws CorruptionException, MalformedException {

@@ -46,6 +46,7 @@ final class Proposer implements Replication {
     private final Group group;
     private final Channels channels;
     private final Submitter submitter;
+    private final RulesGate gate;
     private final Agreement agreement;
     private final Executor workers;
     private final long process = ThreadLocalRandom.current().nextLong();
@@ -90,10 +91,17 @@ final class Proposer implements Replication {
         Submitted submit(byte[] proposal);
     }
 
-    Proposer(Group group, Channels channels, Submitter submitter, Agreement agreement, Executor workers) {
+    Proposer(
+            Group group,
+            Channels channels,
+            Submitter submitter,
+            RulesGate gate,
+            Agreement agreement,
+            Executor workers) {
         this.group = group;
         this.channels = channels;
         this.submitter = submitter;
+        this.gate = gate;
         this.agreement = agreement;
         this.workers = workers;
     }
@@ -107,8 +115,14 @@ final class Proposer implements Replication {
 
     @Override
     public CompletableFuture<List<Outcome>> replicate(List<Batch> batches) {
+        List<Batch> understood;
+        try {
+            understood = gate.pass(batches);
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+        }
         room.acquireUninterruptibly();
-        return propose(batches)
+        return propose(understood)
                 .whenComplete((applied, failure) -> room.release())
                 .thenApply(Applied::outcomes);
     }

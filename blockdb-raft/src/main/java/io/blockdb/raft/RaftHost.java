@@ -36,6 +36,7 @@ final class RaftHost {
     final MemberConfig config;
     final ShardSettings settings;
     final Channels channels;
+    final Releases releases;
     final CommitPushRpc.Demands demands = new CommitPushRpc.Demands();
 
     /** {@code raft/} in the data directory. */
@@ -61,6 +62,7 @@ final class RaftHost {
         this.channels = new Channels(tls, this::identity);
         this.directory = config.directory().resolve("raft");
         this.groups = directory.resolve("groups");
+        this.releases = new Releases(directory);
     }
 
     /** Where a replica keeps its own files of Raft. */
@@ -111,8 +113,9 @@ final class RaftHost {
         return supersededBy.get();
     }
 
-    /** Stops all replicas for good if a server knows of a newer generation of this cluster. */
+    /** Notes the release of a server. Stops all replicas for good if it knows of a newer generation of this cluster. */
     void met(MemberInfo server) {
+        releases.met(server);
         RaftMember first = members.get(0);
         RaftGroupId own = first == null ? null : first.group().id();
         long newest = Math.max(Generation.of(server.group()), server.details().supersededBy());
@@ -132,6 +135,11 @@ final class RaftHost {
         for (RaftMember member : members.values()) {
             member.halt(reason);
         }
+    }
+
+    /** Whether all members of the cluster are upgraded, as {@link RulesGate#isOpen}. */
+    boolean isUpgraded() {
+        return Objects.requireNonNull(members.get(0)).gate().isOpen();
     }
 
     /** The replica of a shard, or null. */

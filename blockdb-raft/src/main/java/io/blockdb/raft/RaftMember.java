@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,7 @@ public final class RaftMember implements AutoCloseable {
     private final Roster roster;
     private final Membership membership;
     private final Succession succession;
+    private final RulesGate gate;
     private final Proposer proposer;
     private final CurrentReads reads;
     private final CommitPushRpc.Demand demand;
@@ -91,11 +93,14 @@ public final class RaftMember implements AutoCloseable {
         this.channels = new Channels(host.channels, shard);
         this.roster = new Roster(group, channels, workers, options.environment().clock(), this::info, host::met);
         this.agreement = new Agreement(group, channels, roster, workers, this::engine, this::applied, this::outvoted);
-        this.proposer = new Proposer(group, channels, this::submit, agreement, workers);
+        this.gate = new RulesGate(
+                group, demand, roster, host.releases, () -> shard == 0 || host.isUpgraded(), this::openDatabase);
+        this.proposer = new Proposer(group, channels, this::submit, gate, agreement, workers);
         this.reads = new CurrentReads(group, channels, proposer, config.times().election());
         this.keys =
                 new MemberKeys(group, channels, roster, this::openDatabase, KeyFiles.in(config.directory(), options));
-        this.membership = new Membership(group, channels, roster, proposer::proposeNothing, keys::retire);
+        this.membership =
+                new Membership(group, channels, roster, gate, config.peers(), proposer::proposeNothing, keys::retire);
         this.succession = new Succession(group, channels, workers);
         this.questions = new Questions(group, channels, roster);
         this.refill = new Refill(group, channels, workers, directory, this::engine, () -> stateMachine);
@@ -150,6 +155,14 @@ public final class RaftMember implements AutoCloseable {
 
     Entrance entrance() {
         return entrance;
+    }
+
+    RaftHost host() {
+        return host;
+    }
+
+    RulesGate gate() {
+        return gate;
     }
 
     Membership membership() {
@@ -230,6 +243,7 @@ public final class RaftMember implements AutoCloseable {
         threads.everyInWorker(UPKEEP_MILLIS, this::keepKeys);
         threads.everyInWorker(UPKEEP_MILLIS, this::giveUpLeadIfUnfit);
         threads.everyInWorker(UPKEEP_MILLIS, questions::upkeep);
+        threads.everyInWorker(UPKEEP_MILLIS, gate::upkeep);
         threads.everyInWorker(UPKEEP_MILLIS, this::repair);
     }
 
@@ -462,7 +476,9 @@ public final class RaftMember implements AutoCloseable {
                 head == null ? 0 : head.entries(),
                 host.supersededBy(),
                 entrance.formerEnd());
-        return MemberInfo.of(config, group, engine(), purge, details);
+        List<String> upgraded =
+                Stream.concat(Stream.of(entrance.peerId()), gate.upgraded()).toList();
+        return MemberInfo.of(config, group, engine(), purge, details, upgraded);
     }
 
     // ---- What the server and programs use

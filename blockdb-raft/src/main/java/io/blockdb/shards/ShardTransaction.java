@@ -108,7 +108,7 @@ public final class ShardTransaction {
     private Reads.@Nullable Found read(TableName table, byte[] key) throws IOException {
         Reads.Found found = cut == null ? reads.find(table, key, null) : reads.findAsOf(table, key, cut, age);
         if (cut == null) {
-            long sequence = found == null ? ABSENT : found.row().sequence();
+            long sequence = found == null ? ABSENT : Math.max(found.row().sequence(), found.row().erasure());
             Condition.OfKey first = seen.putIfAbsent(
                     table.indexKey(key),
                     found == null ? new Condition.Absent(table, key) : new Condition.Unchanged(table, key, sequence));

@@ -18,7 +18,22 @@ class FormationTest {
 
     private static MemberInfo node(String id, UUID group, String ledger, long blocks) {
         return new MemberInfo(
-                id, id + ":1", "", group, "", "", 0, "", ledger, blocks, "", 0, false, 0, MemberInfo.Details.UNKNOWN);
+                id,
+                id + ":1",
+                "",
+                group,
+                "",
+                "",
+                0,
+                "",
+                ledger,
+                blocks,
+                "",
+                0,
+                false,
+                0,
+                MemberInfo.Details.UNKNOWN,
+                List.of());
     }
 
     private static MemberInfo empty(String id) {

@@ -2,8 +2,10 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
@@ -61,7 +63,7 @@ class ProposalCodecTest {
         Operation put = new Operation.Put(NOTES, new byte[] {1, 2}, new byte[] {3}, 99);
         return List.of(
                 new Batch("ada", List.of(put), List.of(salt), new byte[] {7, 8}),
-                new Batch("", operations, Collections.nCopies(operations.size(), Batch.NO_SALT), null));
+                new Batch("", operations, Collections.nCopies(operations.size(), Batch.NO_SALT), null).byFormerRules());
     }
 
     private static List<Batch> conditions() {
@@ -112,7 +114,7 @@ class ProposalCodecTest {
 
     @Test
     void conditionsComeBeforeTheOperations() throws IOException {
-        byte[] bytes = encode(conditions());
+        byte[] bytes = encode(List.of(conditions().get(0).byFormerRules()));
         assertEquals(
                 // a batch, no author, no request id, four parts
                 "01000004"
@@ -125,7 +127,23 @@ class ProposalCodecTest {
         ProposalHead.read(in);
         List<Batch> batches = ProposalCodec.read(in);
         assertEquals(3, batches.get(0).conditions().size());
+        assertTrue(batches.get(0).hasFormerRules());
         assertEquals(HexFormat.of().formatHex(bytes), HexFormat.of().formatHex(encode(batches)));
+    }
+
+    @Test
+    void conditionsAndErasuresNameTheCurrentRulesWithATypeThatOlderReleasesLack() throws IOException {
+        Batch erasure = new Batch("", List.of(new Operation.Erase(1, "")), List.of(Batch.NO_SALT), null);
+        for (Batch batch : List.of(conditions().get(0), erasure)) {
+            byte[] bytes = encode(List.of(batch));
+            assertEquals(27, bytes[ProposalHead.LENGTH + 4]);
+
+            ByteReader in = reader(bytes);
+            ProposalHead.read(in);
+            Batch read = ProposalCodec.read(in).get(0);
+            assertFalse(read.hasFormerRules());
+            assertEquals(batch.conditions().size(), read.conditions().size());
+        }
     }
 
     @Test

@@ -56,6 +56,7 @@ public final class Batch {
     private final List<Condition> conditions;
     private @Nullable BlockEntry @Nullable [] prepared;
     private final long blockBytes;
+    private boolean formerRules;
     /** How long {@link #prepare(Timings)} took; 0 if it was not measured. */
     private long preparingNanos;
 
@@ -142,6 +143,20 @@ public final class Batch {
         return conditions;
     }
 
+    /**
+     * Has this batch decided as by the releases in which conditions saw neither erasures nor rights. A cluster needs that while
+     * it has such a member, and for the proposals that such members have left in its log.
+     */
+    public Batch byFormerRules() {
+        formerRules = true;
+        return this;
+    }
+
+    /** Whether {@link #byFormerRules} was called. */
+    public boolean hasFormerRules() {
+        return formerRules;
+    }
+
     public byte[] authorUtf8() {
         return authorUtf8;
     }
@@ -202,8 +217,8 @@ public final class Batch {
             }
         }
         if (conditions.size() - free > CONDITIONS_MAX) {
-            throw new IllegalArgumentException(
-                    "a batch has at most " + CONDITIONS_MAX + " conditions, this one has " + (conditions.size() - free));
+            throw new IllegalArgumentException("a batch has at most " + CONDITIONS_MAX + " conditions, this one has "
+                    + (conditions.size() - free));
         }
         return bytes;
     }

@@ -380,7 +380,7 @@ public final class BlockDb implements AutoCloseable {
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
         checkOpen();
         erasing.check(table, key, sequence);
-        return writes.system(shard.erasuresOf(sequence, reason), author);
+        return shard.erase(sequence, reason, author);
     }
 
     /**

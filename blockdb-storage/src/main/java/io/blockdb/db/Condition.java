@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * What must be true for a batch to be written. Conditions are checked where the batch is decided, so nothing comes
  * between the check and the write. They leave no trace in the ledger. They see a key as {@link BlockDb#find} does: a
- * deleted or expired key is absent, and a key whose value was erased is not.
+ * deleted or expired key is absent, and a key whose value was erased is not. An erasure is a change of its key.
  */
 public sealed interface Condition {
     /** The table that the condition is about. Not a system table, unless the condition {@link #isOnRights}. */
@@ -25,7 +25,10 @@ public sealed interface Condition {
         byte[] key();
     }
 
-    /** The key is present, and its newest revision has this sequence. */
+    /**
+     * The key is present, and its newest revision has this sequence. Once the value of that revision is erased, the sequence
+     * must be {@link Revision#erasureSequence that of the erasure}.
+     */
     record Unchanged(TableName table, byte[] key, long sequence) implements OfKey {}
 
     /** The key is absent. */
@@ -34,8 +37,8 @@ public sealed interface Condition {
     /**
      * No key of a range has changed since a snapshot was read.
      *
-     * @param entries number of entries that the snapshot contained. No key of the range has an entry with this sequence
-     *     or a higher one
+     * @param entries number of entries that the snapshot contained. No key of the range has an entry or an
+     *     erasure with this sequence or a higher one
      * @param timeMicros when the snapshot was taken, in microseconds since the Unix epoch. No key of the range has
      *     expired since then
      */

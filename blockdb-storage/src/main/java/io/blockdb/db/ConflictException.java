@@ -38,7 +38,7 @@ public final class ConflictException extends RefusedException {
         return key;
     }
 
-    /** The sequence of the key's newest revision, or -1 if the key is absent. */
+    /** The sequence of the key's newest revision, or that of its erasure if it was erased; -1 if the key is absent. */
     public long sequence() {
         return sequence;
     }

@@ -25,15 +25,22 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What two-phase commit needs of one ledger. The cluster's coordinator calls it; this class knows no other ledger and never
- * waits for a lock.
+ * What two-phase commit needs of one ledger. The cluster's coordinator calls it; this class knows no other ledger.
+ * Only an erasure waits for a lock.
  *
  * <p>Threading: any thread.
  */
 public final class ShardLedger {
+    /** With their pauses, these take longer than a part stays open whose coordinator has failed. */
+    private static final int ERASE_ATTEMPTS = 500;
+
+    private static final long ERASE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private final Engine engine;
     private final Views views;
     private final Writes writes;
@@ -85,7 +92,7 @@ public final class ShardLedger {
     public Commit write(
             String author, List<Operation> operations, List<Condition> conditions, byte @Nullable [] requestId)
             throws IOException {
-        return writes.write(operations, author, requestId, conditions);
+        return writes.write(operations, author, requestId, ReadRanges.joined(conditions));
     }
 
     /** As {@link BlockDb#writeAsync}. The future fails with a {@link LockedException} if an open part is in the way. */
@@ -164,11 +171,25 @@ public final class ShardLedger {
         return leaf.kind() == kind && leaf.isOf(table) && Arrays.equals(leaf.key(), key);
     }
 
-    /** The operations that erase a value, and its intention if a part has written it. */
-    List<Operation> erasuresOf(long sequence, String reason) throws IOException {
+    /**
+     * Erases a value, and its intention if a part has written it. Waits for open parts that read or write its key.
+     *
+     * @throws LockedException if such a part does not end in time
+     */
+    Commit erase(long sequence, String reason, String author) throws IOException {
         Operation value = new Operation.Erase(sequence, reason);
         long first = firstCopyOf(sequence);
-        return first == sequence ? List.of(value) : List.of(value, new Operation.Erase(first, reason));
+        List<Operation> all = first == sequence ? List.of(value) : List.of(value, new Operation.Erase(first, reason));
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return writes.system(all, author);
+            } catch (LockedException e) {
+                if (attempt == ERASE_ATTEMPTS || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                LockSupport.parkNanos(ERASE_PAUSE_NANOS);
+            }
+        }
     }
 
     /** The first entry that has the value of an entry: its intention if a part has written it, and otherwise itself. */

@@ -48,7 +48,7 @@ public final class Transaction implements AutoCloseable {
     private final Map<LockTarget, LockMode> locked = new HashMap<>(0);
     private Snapshot snapshot;
 
-    /** For each key that was read, the sequence of its revision, or {@link #ABSENT}. */
+    /** For each key that was read, its {@link #lastChange} at the first read. */
     private final KeyMap<Long> reads = new KeyMap<>();
 
     private final List<TransactionScan> scans = new ArrayList<>(0);
@@ -56,6 +56,9 @@ public final class Transaction implements AutoCloseable {
 
     /** For each write, what {@link #writes} had before it. */
     private final List<Undo> undos = new ArrayList<>();
+
+    /** The savepoints that were not undone, oldest first. */
+    private final List<Savepoint> savepoints = new ArrayList<>(0);
 
     private String author = "";
     private List<Condition.Unchanged> rights = List.of();
@@ -76,11 +79,11 @@ public final class Transaction implements AutoCloseable {
 
     /** A point in a transaction to which {@link #rollbackTo} returns. */
     public static final class Savepoint {
-        private final Transaction transaction;
+        private final int number;
         private final int writes;
 
-        private Savepoint(Transaction transaction, int writes) {
-            this.transaction = transaction;
+        private Savepoint(int number, int writes) {
+            this.number = number;
             this.writes = writes;
         }
     }
@@ -235,12 +238,16 @@ public final class Transaction implements AutoCloseable {
 
     private void checkReads(Snapshot newer) throws IOException {
         reads.forEach((table, key, sequence) -> {
-            Revision revision = newer.find(table, key);
-            long found = revision == null ? ABSENT : revision.sequence();
+            long found = lastChange(newer.find(table, key));
             if (found != sequence) {
                 throw new ConflictException(condition(table, key, sequence), key, found);
             }
         });
+    }
+
+    /** The sequence of a revision, or that of its erasure, or {@link #ABSENT}. */
+    private static long lastChange(@Nullable Revision revision) {
+        return revision == null ? ABSENT : Math.max(revision.sequence(), revision.erasureSequence());
     }
 
     private static Condition condition(TableName table, byte[] key, long sequence) {
@@ -256,8 +263,9 @@ public final class Transaction implements AutoCloseable {
 
     private @Nullable Revision read(TableName table, byte[] key) throws IOException {
         Revision revision = snapshot.find(table, key);
-        if (!readOnly) {
-            reads.set(table, key.clone(), revision == null ? ABSENT : revision.sequence());
+        // An erasure shows in every snapshot, so a second read may differ from the first.
+        if (!readOnly && reads.get(table, key) == null) {
+            reads.set(table, key.clone(), lastChange(revision));
         }
         return revision;
     }
@@ -335,19 +343,24 @@ public final class Transaction implements AutoCloseable {
     /** A point to which {@link #rollbackTo} can return. */
     public Savepoint savepoint() {
         checkOpen();
-        return new Savepoint(this, undos.size());
+        Savepoint savepoint = new Savepoint(savepoints.size(), undos.size());
+        savepoints.add(savepoint);
+        return savepoint;
     }
 
     /**
-     * Undoes the writes since a savepoint. What was read since then still counts for the commit.
+     * Undoes the writes and the savepoints since a savepoint, which can be used again. What was read since then still
+     * counts for the commit.
      *
      * @throws IllegalArgumentException if the savepoint belongs to another transaction, or was itself undone
      */
     public void rollbackTo(Savepoint savepoint) {
         checkOpen();
-        if (savepoint.transaction != this || savepoint.writes > undos.size()) {
-            throw new IllegalArgumentException("this transaction has no such savepoint");
+        if (savepoint.number >= savepoints.size() || savepoints.get(savepoint.number) != savepoint) {
+            throw new IllegalArgumentException("this transaction has no such savepoint: it belongs to another"
+                    + " transaction, or a rollback to an earlier savepoint has undone it");
         }
+        savepoints.subList(savepoint.number + 1, savepoints.size()).clear();
         while (undos.size() > savepoint.writes) {
             Undo undo = undos.remove(undos.size() - 1);
             writes.set(undo.table(), undo.key(), undo.before());
@@ -471,12 +484,14 @@ public final class Transaction implements AutoCloseable {
         }
         rights.forEach(batch::expect);
         reads.forEach((table, key, sequence) -> batch.expect(condition(table, key, sequence)));
+        List<Condition> ranges = new ArrayList<>(scans.size());
         for (TransactionScan scan : scans) {
             Condition condition = scan.condition();
             if (condition != null) {
-                batch.expect(condition);
+                ranges.add(condition);
             }
         }
+        ReadRanges.joined(ranges).forEach(batch::expect);
         return batch;
     }
 

@@ -53,7 +53,8 @@ public final class WriteBatch {
      * writes. If a condition does not hold, nothing is written and {@link BlockDb#write} throws a {@link
      * ConflictException}.
      *
-     * @param sequence sequence of the key's newest revision, as {@link BlockDb#find} returned it
+     * @param sequence sequence of the key's newest revision, as {@link BlockDb#find} returned it. If its value was
+     *     erased, {@link Revision#erasureSequence} instead
      */
     public WriteBatch expect(TableName table, byte[] key, long sequence) {
         conditions.add(new Condition.Unchanged(table, key, sequence));
@@ -67,8 +68,8 @@ public final class WriteBatch {
     }
 
     /**
-     * Writes the batch only if no key of a range has changed since a snapshot was taken: none was put, deleted or has
-     * expired. The ranges of a batch may have 10,000 keys together, deleted and expired ones included. As {@link
+     * Writes the batch only if no key of a range has changed since a snapshot was taken: none was put, deleted or
+     * erased, or has expired. The ranges of a batch may have 10,000 keys together, deleted and expired ones included. As {@link
      * #expect}.
      */
     public WriteBatch expectUnchanged(TableName table, KeyRange range, Snapshot snapshot) {

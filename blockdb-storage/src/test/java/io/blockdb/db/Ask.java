@@ -14,6 +14,7 @@ final class Ask {
     private final List<byte[]> salts = new ArrayList<>();
     private final List<Condition> conditions = new ArrayList<>();
     private String author = "";
+    private boolean formerRules;
     private byte @Nullable [] requestId;
 
     static byte[] bytes(String text) {
@@ -91,7 +92,13 @@ final class Ask {
         return this;
     }
 
+    Ask byFormerRules() {
+        formerRules = true;
+        return this;
+    }
+
     Batch batch() {
-        return new Batch(author, operations, salts, requestId, conditions);
+        Batch batch = new Batch(author, operations, salts, requestId, conditions);
+        return formerRules ? batch.byFormerRules() : batch;
     }
 }

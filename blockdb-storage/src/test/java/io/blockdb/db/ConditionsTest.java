@@ -101,13 +101,69 @@ class ConditionsTest {
         engine.commits(put("other", "2").expectAbsent("v", "e"));
     }
 
-    @Test
-    void aKeyWithAnErasedValueIsThere() throws IOException {
+    private long secret() throws IOException {
         engine.commits(new Ask().create("s", VERSIONED, true));
-        long secret = engine.commits(new Ask().putSalted("s", "k", "secret", 1)).sequence();
-        engine.commits(new Ask().erase(secret));
+        return engine.commits(new Ask().putSalted("s", "k", "secret", 1)).sequence();
+    }
+
+    private Condition allSecrets(long entries) {
+        return new Condition.RangeUnchanged(TableName.of("s"), KeyRange.all(), entries, engine.time);
+    }
+
+    @Test
+    void anErasureChangesItsKeyWhichIsStillThere() throws IOException {
+        long secret = secret();
+        long erasure = engine.commits(new Ask().erase(secret)).sequence();
+
         engine.refuses(Reason.CONDITION_FAILED, List.of(), put("k", "1").expectAbsent("s", "k"));
-        engine.commits(put("k", "1").expect("s", "k", secret));
+        conflicts(
+                put("k", "1").expect("s", "k", secret),
+                "key 'k' of table 's' is at sequence " + erasure + ", expected sequence " + secret
+                        + "; nothing was written");
+        engine.refuses(Reason.CONDITION_FAILED, List.of(), put("k", "1").condition(allSecrets(erasure)));
+        engine.commits(put("k", "1").expect("s", "k", erasure).condition(allSecrets(erasure + 1)));
+    }
+
+    @Test
+    void anErasureCountsInItsOwnBlock() throws IOException {
+        long secret = secret();
+        Applied applied = engine.apply(
+                new Ask().erase(secret),
+                put("k", "1").expect("s", "k", secret),
+                put("k", "1").condition(allSecrets(secret + 1)));
+
+        EngineFixture.refused(
+                Reason.CONDITION_FAILED, List.of(), applied.outcomes().get(1));
+        EngineFixture.refused(
+                Reason.CONDITION_FAILED, List.of(), applied.outcomes().get(2));
+    }
+
+    @Test
+    void theErasureOfAnOlderRevisionIsNoChange() throws IOException {
+        long secret = secret();
+        long newer = engine.commits(new Ask().putSalted("s", "k", "public", 2)).sequence();
+        engine.commits(new Ask().erase(secret));
+
+        engine.commits(put("k", "1").expect("s", "k", newer).condition(allSecrets(newer + 1)));
+    }
+
+    @Test
+    void theFormerRulesSeeNeitherErasuresNorRights() throws IOException {
+        long secret = secret();
+        long erasure = engine.commits(new Ask().erase(secret)).sequence();
+
+        engine.commits(put("k", "1")
+                .expect("s", "k", secret)
+                .condition(allSecrets(erasure))
+                .byFormerRules());
+        engine.refuses(
+                Reason.CONDITION_FAILED,
+                List.of(),
+                put("k", "1").expect("s", "k", erasure).byFormerRules());
+        engine.refuses(
+                Reason.INVALID,
+                List.of(),
+                put("k", "1").expect("_principals", "p", 1).byFormerRules());
     }
 
     @Test

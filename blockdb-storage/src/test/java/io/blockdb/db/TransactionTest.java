@@ -131,6 +131,118 @@ class TransactionTest {
     }
 
     @Test
+    void aSavepointThatWasUndoneStaysRefused() throws IOException {
+        try (Transaction transaction = database.begin();
+                Transaction other = database.begin()) {
+            Transaction.Savepoint outer = transaction.savepoint();
+            Transaction.Savepoint withoutWrites = transaction.savepoint();
+            transaction.put(V, bytes("a"), bytes("1"));
+            Transaction.Savepoint inner = transaction.savepoint();
+            transaction.rollbackTo(outer);
+            for (String key : List.of("debit", "credit")) {
+                transaction.put(V, bytes(key), bytes("1"));
+                transaction.savepoint();
+            }
+
+            for (Transaction.Savepoint refused : List.of(inner, withoutWrites, other.savepoint())) {
+                assertThrows(IllegalArgumentException.class, () -> transaction.rollbackTo(refused));
+            }
+            assertEquals(List.of("credit=1", "debit=1"), scan(transaction, KeyRange.all()));
+            transaction.rollbackTo(outer);
+            assertEquals(List.of(), scan(transaction, KeyRange.all()));
+        }
+    }
+
+    /** Puts an erasable value, lets a transaction read, erases the value, and returns the transaction with a write. */
+    private Transaction erasedAfter(TransactionBody<?, IOException> reads) throws IOException {
+        database.alterTable(V, true);
+        long sequence = database.put(V, bytes("p"), bytes("Ada")).sequence();
+        Transaction transaction = database.begin();
+        reads.run(transaction);
+        database.erase(V, bytes("p"), sequence, "asked", "");
+        transaction.put(V, bytes("copy"), bytes("Ada"));
+        return transaction;
+    }
+
+    @Test
+    void aValueThatWasErasedAfterItWasReadIsNotWrittenBack() throws IOException {
+        assertThrows(ConflictException.class, erasedAfter(tx -> tx.get(V, bytes("p")))::commit);
+        assertThrows(ConflictException.class, erasedAfter(tx -> tx.getForUpdate(V, bytes("p")))::commit);
+        assertThrows(ConflictException.class, erasedAfter(tx -> scan(tx, KeyRange.all()))::commit);
+
+        Transaction twice = erasedAfter(tx -> tx.get(V, bytes("p")));
+        assertThrows(ErasedException.class, () -> twice.get(V, bytes("p")));
+        assertThrows(ConflictException.class, twice::commit);
+        assertNull(get("copy"));
+    }
+
+    @Test
+    void aKeyThatWasReadAsErasedCanBeWritten() throws IOException {
+        Transaction transaction = erasedAfter(tx -> true);
+        assertThrows(ErasedException.class, () -> transaction.get(V, bytes("p")));
+        transaction.commit();
+
+        database.transact(tx -> {
+            try (TransactionScan scan = tx.scan(V, KeyRange.prefix(bytes("p")))) {
+                assertTrue(scan.next());
+                assertEquals(Revision.State.ERASED, scan.revision().state());
+            }
+            tx.delete(V, bytes("p"));
+            return true;
+        });
+        assertNull(get("p"));
+    }
+
+    @Test
+    void aKeyCountsOnceHoweverOftenItIsRead() throws IOException {
+        WriteBatch keys = new WriteBatch();
+        for (int i = 1000; i < 2000; i++) {
+            keys.put(V, bytes("k" + i), bytes("1"));
+        }
+        database.write(keys);
+
+        database.transact(tx -> {
+            for (int i = 0; i < 11; i++) {
+                scan(tx, KeyRange.between(bytes("k" + (1000 + i)), null));
+            }
+            for (int i = 0; i <= Batch.CONDITIONS_MAX; i++) {
+                tx.get(V, bytes("k1000"));
+                scan(tx, KeyRange.prefix(bytes("k1000")));
+            }
+            tx.put(V, bytes("a"), bytes("1"));
+            return true;
+        });
+        assertEquals("1", get("a"));
+    }
+
+    @Test
+    void overlappingScansDependOnExactlyWhatTheyRead() throws IOException {
+        Random random = Seed.random();
+        for (int round = 0; round < 300; round++) {
+            byte[] changed = {(byte) random.nextInt(10)};
+            boolean read = false;
+            Transaction transaction = database.begin();
+            for (int scans = 0; scans < 3; scans++) {
+                KeyRange range = KeyRange.between(bound(random), bound(random));
+                scan(transaction, range);
+                read |= range.contains(changed);
+            }
+            transaction.put(TableName.DEFAULT, bytes("round " + round), bytes("1"));
+            database.put(V, changed, bytes("1"));
+            if (read) {
+                assertThrows(ConflictException.class, transaction::commit);
+            } else {
+                transaction.commit();
+            }
+        }
+    }
+
+    private static byte @Nullable [] bound(Random random) {
+        int number = random.nextInt(11);
+        return number == 10 ? null : new byte[] {(byte) number};
+    }
+
+    @Test
     void aWriteOnceKeyCanBeWrittenAgainWithItsValueOnly() throws IOException {
         database.put(bytes("k"), bytes("1"));
         try (Transaction transaction = database.begin()) {

@@ -113,7 +113,7 @@ public final class BatchDecider implements Decider {
             }
             if (decision == null) {
                 parts.checkUnlocked(batch);
-                conditions.check(batch.conditions());
+                conditions.check(batch);
                 decision = decideOperations(batch, step);
             }
             accepted = decision instanceof Decision.Added;

@@ -34,42 +34,52 @@ final class ConditionRules {
      * @throws ConflictException if one does not hold
      * @throws RefusedException if one names a system table, or if the ranges have too many keys
      */
-    void check(List<Condition> conditions) throws IOException {
+    void check(Batch batch) throws IOException {
+        boolean current = !batch.hasFormerRules();
         int keysLeft = Batch.CONDITIONS_MAX;
-        for (Condition condition : conditions) {
-            if (condition.table().isSystem() && !condition.isOnRights()) {
+        for (Condition condition : batch.conditions()) {
+            if (condition.table().isSystem() && !(current && condition.isOnRights())) {
                 throw new RefusedException(
                         Reason.INVALID,
                         List.of(),
                         "table '" + condition.table() + "' is BlockDB's own: a condition cannot name it");
             }
             if (condition instanceof Condition.Unchanged unchanged) {
-                long sequence = newest(unchanged.table(), unchanged.key());
+                long sequence = newest(unchanged.table(), unchanged.key(), current);
                 if (sequence < 0 || sequence != unchanged.sequence()) {
                     throw new ConflictException(unchanged, unchanged.key(), sequence);
                 }
             } else if (condition instanceof Condition.Absent absent) {
-                long sequence = newest(absent.table(), absent.key());
+                long sequence = newest(absent.table(), absent.key(), current);
                 if (sequence >= 0) {
                     throw new ConflictException(absent, absent.key(), sequence);
                 }
             } else if (condition instanceof Condition.RangeUnchanged range) {
-                keysLeft -= checkRange(range, keysLeft);
+                keysLeft -= checkRange(range, keysLeft, current);
             }
         }
     }
 
-    /** Sequence of the newest revision of a key, or -1 if the key is absent. */
-    private long newest(TableName table, byte[] key) throws IOException {
-        Standing.Current current = standing.current(table, key);
-        return current == null || current.hides(now) ? -1 : current.sequence();
+    /** Sequence of the last change of a key, or -1 if the key is absent. */
+    private long newest(TableName table, byte[] key, boolean seesErasures) throws IOException {
+        Standing.Current entry = standing.current(table, key);
+        return entry == null ? -1 : lastChange(entry, seesErasures);
+    }
+
+    /** As {@link #newest}, for the newest entry of the key. */
+    private long lastChange(Standing.Current entry, boolean seesErasures) throws IOException {
+        if (entry.hides(now)) {
+            return -1;
+        }
+        return seesErasures ? Math.max(entry.sequence(), standing.erasedBy(entry)) : entry.sequence();
     }
 
     /** Checks every key of a range, deleted and expired ones too, and returns their number. */
-    private int checkRange(Condition.RangeUnchanged condition, int keysMax) throws IOException {
+    private int checkRange(Condition.RangeUnchanged condition, int keysMax, boolean seesErasures) throws IOException {
         for (Planned planned : standing.planned()) {
             if (planned.table().equals(condition.table()) && condition.range().contains(planned.key())) {
-                throw new ConflictException(condition, planned.key(), newest(condition.table(), planned.key()));
+                throw new ConflictException(
+                        condition, planned.key(), newest(condition.table(), planned.key(), seesErasures));
             }
         }
         int keys = 0;
@@ -83,9 +93,10 @@ final class ConditionRules {
                     break;
                 }
                 IndexValue value = IndexValue.decode(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength());
-                if (cursor.sequence() >= condition.entries()
+                long changed = lastChange(new Standing.Current(cursor.sequence(), null, value), seesErasures);
+                if (Math.max(cursor.sequence(), changed) >= condition.entries()
                         || value.hides(now) != value.hides(condition.timeMicros())) {
-                    throw new ConflictException(condition, key, value.hides(now) ? -1 : cursor.sequence());
+                    throw new ConflictException(condition, key, changed);
                 }
                 if (++keys > keysMax) {
                     throw new RefusedException(

@@ -113,11 +113,14 @@ final class PartRules {
     }
 
     /** @throws LockedException if a batch touches what an open part holds */
-    void checkUnlocked(Batch batch) {
+    void checkUnlocked(Batch batch) throws IOException {
         if (open.isEmpty()) {
             return;
         }
         Footprint keys = footprint(batch);
+        if (!batch.hasFormerRules()) {
+            addErased(batch, keys);
+        }
         OpenPart oldest = null;
         for (OpenPart part : open) {
             if ((keys.conflictsWith(part.keys()) || wouldDestroy(batch, part))
@@ -129,6 +132,17 @@ final class PartRules {
             throw new LockedException(
                     oldest,
                     "transaction " + oldest.transaction() + " has locked a key or a table; nothing was written");
+        }
+    }
+
+    /** An erasure counts as a write of its key, because a part that has read the value may be about to write a copy. */
+    private void addErased(Batch batch, Footprint keys) throws IOException {
+        for (Operation operation : batch.operations()) {
+            Standing.Entry erased =
+                    operation instanceof Operation.Erase erase ? standing.entryAt(erase.sequence()) : null;
+            if (erased != null) {
+                keys.addWrite(erased.table(), erased.key());
+            }
         }
     }
 

@@ -1,0 +1,160 @@
+package io.blockdb.raft;
+
+import static io.blockdb.raft.Members.bytes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Condition;
+import io.blockdb.db.ConflictException;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.apache.ratis.protocol.RaftPeer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Conditions see rights and erasures once all members are known to be upgraded, and not before. */
+@Timeout(180)
+class UpgradeTest {
+    private static final TableName PEOPLE = TableName.of("people");
+
+    @TempDir
+    private Path root;
+
+    /** Writes that rest on a principal that was removed since, and on a value that was erased since. */
+    private record Outdated(List<WriteBatch> writes, WriteBatch afterErasure) {
+        static Outdated in(BlockDb db) throws IOException {
+            String id = db.principals().add("ada", List.of(), "").id();
+            List<Condition.Unchanged> rights = db.principals().basis(id, null);
+            db.principals().remove(id, "");
+            db.createTable(PEOPLE, TablePolicy.VERSIONED, true);
+            long read = db.put(PEOPLE, bytes("p"), bytes("Ada")).sequence();
+            long erasure = db.erase(PEOPLE, bytes("p"), read, "asked", "").sequence();
+            return new Outdated(
+                    List.of(copy().withConditions(rights), copy().expect(PEOPLE, bytes("p"), read)),
+                    copy().expect(PEOPLE, bytes("p"), erasure));
+        }
+
+        private static WriteBatch copy() {
+            return new WriteBatch().put(PEOPLE, bytes("copy"), bytes("Ada"));
+        }
+
+        void assertRefusedBy(BlockDb db) throws IOException {
+            for (WriteBatch write : writes) {
+                assertThrows(ConflictException.class, () -> db.write(write));
+            }
+            db.write(afterErasure);
+        }
+
+        void assertWrittenBy(BlockDb db) throws IOException {
+            for (WriteBatch write : writes) {
+                db.write(write);
+            }
+            db.write(afterErasure);
+        }
+    }
+
+    /** What a member says, without the end that an older release does not send. */
+    private static MemberInfo asOlder(MemberInfo info) throws IOException {
+        byte[] said = info.encode();
+        int end = 1 + String.join(" ", info.upgraded()).length();
+        return MemberInfo.decode("test", Arrays.copyOf(said, said.length - end));
+    }
+
+    @Test
+    @Tag("full")
+    void theChecksWaitForAnOlderMemberAndNotForOneThatIsDown() throws IOException {
+        try (Members members = Members.formed(root)) {
+            Outdated outdated = Outdated.in(members.database("a"));
+            RaftMember a = members.member("a");
+            awaitOpen(members, "a", "b");
+            outdated.assertRefusedBy(a.database());
+            MemberInfo older = asOlder(members.member("c").info());
+            assertEquals(List.of(), older.upgraded());
+
+            members.makeLeader("a");
+            members.stop("c");
+            outdated.assertRefusedBy(a.database());
+            outdated.assertRefusedBy(members.database("b"));
+
+            a.host().met(older);
+            outdated.assertWrittenBy(a.database());
+            a.gate().admit(older);
+
+            members.start("c");
+            awaitOpen(members, "a");
+            outdated.assertRefusedBy(a.database());
+            members.assertIdentical();
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aMemberThatIsDownIsKnownFromTheDiskOrFromOthers() throws IOException {
+        try (Members members = Members.formed(root)) {
+            Outdated outdated = Outdated.in(members.database("a"));
+            awaitOpen(members, "a");
+            members.stop("c");
+
+            restart(members, "b");
+            awaitOpen(members, "b");
+            outdated.assertRefusedBy(members.database("a"));
+            outdated.assertRefusedBy(members.database("b"));
+
+            restart(members, "a", "b");
+            outdated.assertWrittenBy(members.database("a"));
+            members.assertIdentical();
+        }
+    }
+
+    private static void awaitOpen(Members members, String... names) {
+        for (String name : names) {
+            Members.await(
+                    name + " knows that all are upgraded", members.member(name).gate()::isOpen);
+        }
+    }
+
+    /** Stops a and b, and starts them again after some of them have lost what they knew. */
+    private static void restart(Members members, String... forgetful) throws IOException {
+        members.stop("a");
+        members.stop("b");
+        for (String name : forgetful) {
+            Files.delete(members.directory(name).resolve("raft/UPGRADED"));
+        }
+        members.start("a");
+        members.start("b");
+    }
+
+    @Test
+    void theChecksAreOnWithoutOtherMembersAndKeepAnOlderServerOut() throws IOException {
+        try (Members members = new Members(root, "a")) {
+            members.startAll();
+            Outdated.in(members.database("a")).assertRefusedBy(members.database("a"));
+            RaftMember a = members.member("a");
+            MemberInfo older = asOlder(a.info());
+            a.gate().admit(a.info());
+            String refusal = assertThrows(
+                            MemberRefusedException.class, () -> a.gate().admit(older))
+                    .getMessage();
+            assertTrue(refusal.startsWith("'a' runs an older release"), refusal);
+
+            RaftPeer server = Objects.requireNonNull(a.group().find("a"));
+            Releases releases = new Releases(root);
+            releases.met(a.info());
+            assertTrue(new Releases(root).isUpgraded(server));
+            releases.met(older);
+            assertFalse(new Releases(root).isUpgraded(server));
+        }
+    }
+}

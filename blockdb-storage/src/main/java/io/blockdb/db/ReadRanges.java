@@ -1,0 +1,54 @@
+package io.blockdb.db;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+
+/** Joins the ranges that a transaction has read, so that a key counts once against its limit, however often it was read. */
+final class ReadRanges {
+    private static final Comparator<Condition.RangeUnchanged> BY_BEGINNING = Comparator.comparing(
+                    Condition.RangeUnchanged::table)
+            .thenComparing(read -> read.range().from(), Comparator.nullsFirst(Arrays::compareUnsigned));
+
+    private ReadRanges() {}
+
+    /** The conditions on keys, and then ranges that do not overlap. A joined range must be unchanged since its first read. */
+    static List<Condition> joined(List<Condition> conditions) {
+        List<Condition> joined = new ArrayList<>(conditions.size());
+        List<Condition.RangeUnchanged> ranges = new ArrayList<>(0);
+        for (Condition condition : conditions) {
+            if (condition instanceof Condition.RangeUnchanged range) {
+                ranges.add(range);
+            } else {
+                joined.add(condition);
+            }
+        }
+        ranges.sort(BY_BEGINNING);
+        for (Condition.RangeUnchanged next : ranges) {
+            int last = joined.size() - 1;
+            if (last >= 0 && joined.get(last) instanceof Condition.RangeUnchanged before && reaches(before, next)) {
+                joined.set(last, union(before, next));
+            } else {
+                joined.add(next);
+            }
+        }
+        return joined;
+    }
+
+    private static boolean reaches(Condition.RangeUnchanged before, Condition.RangeUnchanged next) {
+        byte[] from = next.range().from();
+        return before.table().equals(next.table())
+                && (from == null || before.range().contains(from));
+    }
+
+    private static Condition union(Condition.RangeUnchanged before, Condition.RangeUnchanged next) {
+        byte[] end = before.range().to();
+        boolean longer = end != null && next.range().endsBehind(end, 0, end.length);
+        return new Condition.RangeUnchanged(
+                before.table(),
+                KeyRange.between(before.range().from(), longer ? next.range().to() : end),
+                Math.min(before.entries(), next.entries()),
+                Math.min(before.timeMicros(), next.timeMicros()));
+    }
+}

@@ -2,6 +2,7 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * What a member answers to the others.
@@ -29,6 +31,7 @@ final class MemberAnswers implements MemberService.Handler {
     private final Agreement agreement;
     private final MemberKeys keys;
     private final Erasures erasures;
+    private final LogPurge purge;
 
     private volatile Function<byte[], CompletableFuture<byte[]>> program =
             question -> CompletableFuture.failedFuture(new IOException("this member answers no questions"));
@@ -39,13 +42,15 @@ final class MemberAnswers implements MemberService.Handler {
             Membership membership,
             Agreement agreement,
             MemberKeys keys,
-            Erasures erasures) {
+            Erasures erasures,
+            LogPurge purge) {
         this.member = member;
         this.demand = demand;
         this.membership = membership;
         this.agreement = agreement;
         this.keys = keys;
         this.erasures = erasures;
+        this.purge = purge;
     }
 
     /** As {@link RaftMember#answerWith}. */
@@ -59,7 +64,23 @@ final class MemberAnswers implements MemberService.Handler {
 
     @Override
     public MemberInfo info() {
-        return member.info();
+        AppliedPoint point = member.applied();
+        LedgerPoint head = engine().head();
+        MemberInfo.Details details = new MemberInfo.Details(
+                member.entrance().peerId(),
+                member.problem(),
+                member.canLead(),
+                member.canSign(),
+                member.group().peers().stream().map(ReplicaStatus.Voter::of).toList(),
+                point == null ? -1 : point.index(),
+                point == null ? 0 : point.blocks(),
+                head == null ? 0 : head.entries(),
+                member.host().supersededBy(),
+                member.entrance().formerEnd());
+        List<String> upgraded = Stream.concat(
+                        Stream.of(member.entrance().peerId()), member.gate().upgraded())
+                .toList();
+        return MemberInfo.of(member.host().config, member.group(), engine(), purge, details, upgraded);
     }
 
     @Override

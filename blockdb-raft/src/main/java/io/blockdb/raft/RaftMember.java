@@ -1,7 +1,5 @@
 package io.blockdb.raft;
 
-import io.blockdb.base.LedgerPoint;
-import io.blockdb.db.Applied;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Engine;
@@ -20,8 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.stream.Stream;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,9 +39,6 @@ public final class RaftMember implements AutoCloseable {
 
     private static final long UPKEEP_MILLIS = 1_000;
 
-    /** The entries that wait to be applied may take this share of the heap, in all shards together. */
-    private static final int BACKLOG_SHARE = 8;
-
     private final MemberConfig config;
     private final Options options;
     private final Path directory;
@@ -64,10 +57,7 @@ public final class RaftMember implements AutoCloseable {
     private final MemberKeys keys;
     private final Entrance entrance;
     private final Refill refill;
-    private final Delay delay;
-    private final Progress progress;
-    private final Watchdog watchdog;
-    private final DeadConnections deadConnections;
+    private final Faults faults;
     private final ClockWatch clocks;
     private final Absences absences = new Absences();
     private final LogPurge purge;
@@ -78,7 +68,6 @@ public final class RaftMember implements AutoCloseable {
 
     private volatile BlockDb database;
     private volatile @Nullable LedgerStateMachine stateMachine;
-    private volatile @Nullable Throwable failure;
 
     /** @param founder prepares the ledger before this member forms a new cluster */
     RaftMember(RaftHost host, int shard, MemberConfig config, Founder founder) throws IOException {
@@ -104,25 +93,12 @@ public final class RaftMember implements AutoCloseable {
         this.succession = new Succession(group, channels, workers);
         this.questions = new Questions(group, channels, roster);
         this.refill = new Refill(group, channels, workers, directory, this::engine, () -> stateMachine);
-        this.delay = new Delay(
-                config.nodeId(),
-                group,
-                proposer,
-                () -> options.environment().fileSystem().usableSpace(config.directory()),
-                () -> engine().writableBytes(),
-                Runtime.getRuntime().maxMemory() / BACKLOG_SHARE / host.settings.shards());
-        this.progress = new Progress(group, channels, this::engine, this::applied);
-        this.watchdog = new Watchdog(
-                config.nodeId() + " in " + Group.name(shard),
-                config.times().watchdog(),
-                this::reconnect,
-                this::restart);
-        this.deadConnections = new DeadConnections(group, demand, peer -> workers.execute(() -> group.reconnect(peer)));
+        this.faults = new Faults(host, config, group, channels, proposer, refill, workers, this::engine, this::applied);
         this.clocks =
                 new ClockWatch(config.nodeId(), config.times().maxClockSkew().toMillis(), roster, workers);
         this.purge = new LogPurge(group, proposer, () -> stateMachine, host.copiesOf(shard), workers);
         this.erasures = new Erasures(group, channels, workers, this::engine, () -> stateMachine, purge);
-        this.answers = new MemberAnswers(this, demand, membership, agreement, keys, erasures);
+        this.answers = new MemberAnswers(this, demand, membership, agreement, keys, erasures, purge);
         this.database = open();
         try {
             Files.createDirectories(directory);
@@ -212,7 +188,7 @@ public final class RaftMember implements AutoCloseable {
                 options.environment().clock(),
                 directory,
                 threads.decoders,
-                new Applying(),
+                new Applying(proposer, reads, agreement, refill, faults),
                 refill.isUnfinished());
         stateMachine = machine;
         reads.reached(-1);
@@ -244,7 +220,7 @@ public final class RaftMember implements AutoCloseable {
         threads.everyInWorker(UPKEEP_MILLIS, this::giveUpLeadIfUnfit);
         threads.everyInWorker(UPKEEP_MILLIS, questions::upkeep);
         threads.everyInWorker(UPKEEP_MILLIS, gate::upkeep);
-        threads.everyInWorker(UPKEEP_MILLIS, this::repair);
+        threads.everyInWorker(UPKEEP_MILLIS, () -> faults.repair(entrance.isReady()));
     }
 
     /** Founds the ledger of a new cluster as that of a single server. */
@@ -312,52 +288,6 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
-    // ---- What Ratis reports
-
-    private final class Applying implements LedgerStateMachine.Listener {
-        @Override
-        public void applied(ProposalHead proposal, @Nullable Applied applied) {
-            delay.end();
-            proposer.applied(proposal, applied);
-        }
-
-        @Override
-        public void reached(long term, long index) {
-            proposer.reached(term);
-            reads.reached(index);
-        }
-
-        @Override
-        public void skipped() {
-            proposer.giveUp();
-        }
-
-        @Override
-        public void differs() {
-            agreement.compare();
-        }
-
-        @Override
-        public boolean delayed(IOException cause, long backlogBytes) {
-            boolean triesAgain = delay.begin(cause, backlogBytes);
-            if (!triesAgain) {
-                threads.workers.execute(delay::upkeep);
-            }
-            return triesAgain;
-        }
-
-        @Override
-        public void failed(Throwable cause) {
-            failure = cause;
-            proposer.obstructed(cause);
-        }
-
-        @Override
-        public void needsBlocks(String leaderAddress) {
-            refill.askedBy(leaderAddress);
-        }
-    }
-
     // ---- Once a second
 
     /** The part that never waits. */
@@ -365,8 +295,7 @@ public final class RaftMember implements AutoCloseable {
         proposer.giveUpLate();
         entrance.upkeep();
         refill.upkeep();
-        progress.look();
-        deadConnections.look();
+        faults.look();
         if (entrance.isReady()) {
             agreement.upkeep();
             clocks.upkeep();
@@ -393,35 +322,6 @@ public final class RaftMember implements AutoCloseable {
         }
     }
 
-    private void repair() {
-        if (delay.upkeep() || failure != null || delay.cause() != null) {
-            return;
-        }
-        if (entrance.isReady() && group.hasStopped()) {
-            Throwable cause = new IOException("Raft has stopped on this member; the messages before this one say why");
-            LOG.error("{} has left its group: {}", config.nodeId(), cause.getMessage());
-            failure = cause;
-            proposer.obstructed(cause);
-        } else {
-            watchdog.look(group.peers().stream().anyMatch(group::isSelf) ? progress.stalledMillis() : 0);
-        }
-    }
-
-    private void reconnect() {
-        for (RaftPeer peer : group.others()) {
-            channels.reconnect(peer);
-            threads.workers.execute(() -> group.reconnect(peer.getId()));
-        }
-        channels.closeLines();
-    }
-
-    /** A transfer of blocks ends with a restart anyway. */
-    private void restart() throws IOException {
-        if (!refill.isRunning()) {
-            group.restart(proposer::giveUp);
-        }
-    }
-
     private void outvoted(DivergedHistoryException difference) {
         LOG.error("{}", difference.getMessage());
         halt(difference);
@@ -429,9 +329,8 @@ public final class RaftMember implements AutoCloseable {
 
     /** Stops serving and voting until the process ends, and keeps what is on disk. */
     void halt(IOException reason) {
-        failure = reason;
         entrance.stop(String.valueOf(reason.getMessage()));
-        proposer.obstructed(reason);
+        faults.fail(reason);
         try {
             group.halt();
         } catch (IOException e) {
@@ -463,22 +362,7 @@ public final class RaftMember implements AutoCloseable {
 
     /** What this member says of itself. */
     MemberInfo info() {
-        AppliedPoint point = applied();
-        LedgerPoint head = engine().head();
-        MemberInfo.Details details = new MemberInfo.Details(
-                entrance.peerId(),
-                problem(),
-                canLead(),
-                canSign(),
-                group.peers().stream().map(ReplicaStatus.Voter::of).toList(),
-                point == null ? -1 : point.index(),
-                point == null ? 0 : point.blocks(),
-                head == null ? 0 : head.entries(),
-                host.supersededBy(),
-                entrance.formerEnd());
-        List<String> upgraded =
-                Stream.concat(Stream.of(entrance.peerId()), gate.upgraded()).toList();
-        return MemberInfo.of(config, group, engine(), purge, details, upgraded);
+        return answers.info();
     }
 
     // ---- What the server and programs use
@@ -503,12 +387,12 @@ public final class RaftMember implements AutoCloseable {
 
     /** Why this member does not serve, cannot apply writes or is not up to date; empty if it is well. */
     public String problem() {
-        Throwable cause = failure != null ? failure : delay.cause();
+        Throwable cause = failure() != null ? failure() : delay();
         if (cause != null) {
             return String.valueOf(cause.getMessage());
         }
         String reason = waitingFor();
-        return reason.isEmpty() ? progress.problem() : reason;
+        return reason.isEmpty() ? faults.lag() : reason;
     }
 
     /** As {@link #problem}, or why this member still needs the others for something else. Empty if the next one may stop. */
@@ -519,22 +403,22 @@ public final class RaftMember implements AutoCloseable {
 
     /** How often the watchdog has opened new connections. */
     public long reconnects() {
-        return watchdog.reconnects();
+        return faults.reconnects();
     }
 
     /** How often the watchdog has restarted this member's part of the group. */
     public long restarts() {
-        return watchdog.restarts();
+        return faults.restarts();
     }
 
     /** Why this member has left its group until it is restarted, or null. */
     public @Nullable Throwable failure() {
-        return failure;
+        return faults.failure();
     }
 
     /** Why this member cannot apply writes now, although it keeps trying; null if it can. */
     public @Nullable Throwable delay() {
-        return delay.cause();
+        return faults.delay();
     }
 
     /** Which members' clocks differ too much from this member's; empty if none do. */

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.calls.Voter;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
@@ -27,7 +28,7 @@ final class Absences {
     void look(Collection<RaftPeer> followers, Predicate<RaftPeer> isLost) {
         Set<String> known = new HashSet<>();
         for (RaftPeer follower : followers) {
-            String id = Group.nodeId(follower.getId());
+            String id = Voter.nameOf(follower.getId());
             known.add(id);
             if (isLost.test(follower)) {
                 if (absent.add(id)) {

@@ -4,6 +4,11 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Engine;
+import io.blockdb.raft.calls.Answers;
+import io.blockdb.raft.calls.Blocking;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.AppliedPoint;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -238,7 +243,7 @@ final class Agreement {
                 blocks,
                 other.equals(own)
                         ? ""
-                        : "block " + (blocks - 1) + " has hash " + other + " on " + Group.nodeId(peer.getId()) + " and "
+                        : "block " + (blocks - 1) + " has hash " + other + " on " + Voter.nameOf(peer.getId()) + " and "
                                 + own + " here");
     }
 }

@@ -1,6 +1,7 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.Applied;
+import io.blockdb.raft.log.ProposalHead;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

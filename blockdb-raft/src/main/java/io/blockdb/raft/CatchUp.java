@@ -6,6 +6,12 @@ import io.blockdb.db.Engine;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.raft.MemberService.BlockSink;
+import io.blockdb.raft.calls.Blocking;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.ReadAhead;
+import io.blockdb.raft.calls.Rpc;
+import io.blockdb.raft.log.AppliedPoint;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -163,7 +169,7 @@ final class CatchUp {
                 }
             }
         } catch (StatusRuntimeException e) {
-            throw MemberService.answered(from, e);
+            throw Rpc.answered(from, e);
         }
         throw new EOFException(address + " sent blocks without an end");
     }

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.log.GroupIds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,7 @@ public final class CommitPushRpc implements RpcType {
                         follower,
                         parameters
                                 .getNonNull(Demands.KEY, Demands.class)
-                                .of(Group.shardOf(server.getMemberId().getGroupId())));
+                                .of(GroupIds.shardOf(server.getMemberId().getGroupId())));
             }
         };
     }

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.raft.calls.Answers;
+import io.blockdb.raft.calls.Channels;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.calls.Channels;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Queue;

@@ -3,6 +3,12 @@ package io.blockdb.raft;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.log.FormerLog;
+import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.log.GroupIds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -252,7 +258,7 @@ final class Entrance {
             ready = true;
             served = true;
         }
-        LOG.info("{} is a member of {}", config.nodeId(), Group.name(shard));
+        LOG.info("{} is a member of {}", config.nodeId(), GroupIds.name(shard));
         replica.entered();
     }
 
@@ -313,7 +319,7 @@ final class Entrance {
 
     /** Forms the group alone. The others join it. */
     void form() throws IOException {
-        LOG.info("{} forms {}", config.nodeId(), Group.name(shard));
+        LOG.info("{} forms {}", config.nodeId(), GroupIds.name(shard));
         host.incarnation().record();
         DurableFile.replace(forming, new byte[0]);
         group.form(self, nextGeneration());
@@ -448,7 +454,7 @@ final class Entrance {
         if (stopped || group.id() == null) {
             return;
         }
-        LOG.info("{} was removed from {}", config.nodeId(), Group.name(shard));
+        LOG.info("{} was removed from {}", config.nodeId(), GroupIds.name(shard));
         DurableFile.replace(removed, new byte[0]);
         boolean served = ready;
         waitingFor = "this server was removed from the cluster";

@@ -1,6 +1,9 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.Engine;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.AppliedPoint;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -108,7 +111,7 @@ final class Erasures {
     }
 
     private MemberErasure await(RaftPeer peer, Asked asked, long end) {
-        String nodeId = Group.nodeId(peer.getId());
+        String nodeId = Voter.nameOf(peer.getId());
         for (; ; ) {
             int state;
             try {

@@ -1,6 +1,9 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.Engine;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.GroupIds;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -59,7 +62,7 @@ final class Faults {
                 Runtime.getRuntime().maxMemory() / BACKLOG_SHARE / host.settings.shards());
         this.progress = new Progress(group, channels, engine, applied);
         this.watchdog = new Watchdog(
-                config.nodeId() + " in " + Group.name(group.shard()),
+                config.nodeId() + " in " + GroupIds.name(group.shard()),
                 config.times().watchdog(),
                 this::reconnect,
                 this::restart);

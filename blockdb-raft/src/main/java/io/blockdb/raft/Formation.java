@@ -1,5 +1,7 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.log.FormerLog;
+import io.blockdb.raft.log.Generation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,11 +1,13 @@
 package io.blockdb.raft;
 
 import io.blockdb.raft.MemberService.Submitted;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.OpenLogFile;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -44,9 +46,6 @@ final class Group {
     private static final long TRANSFER_TIMEOUT_MILLIS = 2_000;
     private static final long LOST_MILLIS = 2_000;
 
-    /** The version of UUIDs whose bits are free to use (RFC 9562, 5.8). */
-    private static final int SHARD_VERSION = 8;
-
     /** Set once the server exists, which needs the database, which needs this. */
     private volatile @Nullable RaftServer started;
 
@@ -71,26 +70,6 @@ final class Group {
         this.shard = shard;
     }
 
-    /** The id of a group says which shard it keeps, because Ratis knows nothing else of it when it starts. */
-    static int shardOf(RaftGroupId id) {
-        UUID uuid = id.getUuid();
-        return uuid.version() == SHARD_VERSION ? (int) (uuid.getLeastSignificantBits() & 0xffff) : 0;
-    }
-
-    /** What the log calls the group of a shard. */
-    static String name(int shard) {
-        return shard == 0 ? "the cluster" : "shard " + shard;
-    }
-
-    private RaftGroupId newId(long generation) {
-        UUID random = UUID.randomUUID();
-        long high = (random.getMostSignificantBits() & ~0xf000L) | (SHARD_VERSION << 12);
-        return RaftGroupId.valueOf(
-                shard == 0
-                        ? Generation.draw(generation)
-                        : new UUID(high, (random.getLeastSignificantBits() & ~0xffffL) | shard));
-    }
-
     int shard() {
         return shard;
     }
@@ -107,11 +86,6 @@ final class Group {
         return server;
     }
 
-    static String nodeId(RaftPeerId peer) {
-        String id = peer.toString();
-        return id.substring(0, id.lastIndexOf('~'));
-    }
-
     /** The group's id, or null if this process belongs to none. */
     @Nullable
     RaftGroupId id() {
@@ -124,7 +98,7 @@ final class Group {
     private @Nullable RaftGroupId runningId() {
         RaftServer server = started;
         for (RaftGroupId id : server == null ? List.<RaftGroupId>of() : server.getGroupIds()) {
-            if (shardOf(id) == shard) {
+            if (GroupIds.shardOf(id) == shard) {
                 return id;
             }
         }
@@ -173,7 +147,7 @@ final class Group {
     String leaderId() {
         RaftServer.Division division = division();
         RaftPeerId leader = division == null ? null : division.getInfo().getLeaderId();
-        return leader == null ? "" : nodeId(leader);
+        return leader == null ? "" : Voter.nameOf(leader);
     }
 
     Collection<RaftPeer> peers() {
@@ -202,14 +176,14 @@ final class Group {
     }
 
     Set<String> names() {
-        return peers().stream().map(peer -> nodeId(peer.getId())).collect(Collectors.toSet());
+        return peers().stream().map(peer -> Voter.nameOf(peer.getId())).collect(Collectors.toSet());
     }
 
     /** The member of a name, or null. */
     @Nullable
     RaftPeer find(String nodeId) {
         return peers().stream()
-                .filter(peer -> nodeId(peer.getId()).equals(nodeId))
+                .filter(peer -> Voter.nameOf(peer.getId()).equals(nodeId))
                 .findAny()
                 .orElse(null);
     }
@@ -240,9 +214,9 @@ final class Group {
         return reply.isDone() && !submission.isTaken() ? Submitted.NOT_APPENDED : Submitted.UNKNOWN;
     }
 
-    /** Creates a group of this process alone. Only shard 0 has a {@link Generation}. */
+    /** Creates a group of this process alone. Only shard 0 has a {@code Generation}. */
     void form(RaftPeer self, long generation) throws IOException {
-        enter(RaftGroup.valueOf(newId(generation), self));
+        enter(RaftGroup.valueOf(GroupIds.draw(shard, generation), self));
     }
 
     /** Stops taking part, and keeps the log, so that this process can go on later. */

@@ -2,6 +2,12 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.LogCopies;
+import io.blockdb.raft.log.LogFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   RECOVER      written by 'cluster recover': one word, which says what the next start does ({@link Recovery})
  *   RECOVERING   the same, once the logs are set aside; deleted when the server serves again
- *   SUPERSEDED   the server has met a newer {@link Generation}, and does not start
+ *   SUPERSEDED   the server has met a newer {@code Generation}, and does not start
  * </pre>
  *
  * <p>Threading: any thread.
@@ -135,7 +141,7 @@ final class Incarnation {
             LockSupport.parkNanos(RETRY_NANOS);
         } while (!config.peers().isEmpty() && System.nanoTime() - begin < LEADERS_NANOS);
         throw new IOException("this member has moved from " + known.raftAddress() + " to " + config.raftAddress()
-                + ", and without it " + Group.name(Group.shardOf(left.get(0)))
+                + ", and without it " + GroupIds.name(GroupIds.shardOf(left.get(0)))
                 + " has no leader that answers. Start the"
                 + " other members first, or start this one under its former address. To move all members, see"
                 + " 'blockdb-cli cluster recover --help'");
@@ -158,7 +164,7 @@ final class Incarnation {
     }
 
     private boolean knowsLeader(String address, RaftGroupId group) {
-        Channels toShard = new Channels(channels, Group.shardOf(group));
+        Channels toShard = new Channels(channels, GroupIds.shardOf(group));
         try {
             String leader =
                     MemberService.info(toShard.to(address), ANSWER_MILLIS).leader();

@@ -11,6 +11,14 @@ import io.blockdb.db.Batch;
 import io.blockdb.db.Engine;
 import io.blockdb.db.Proposal;
 import io.blockdb.io.Environment.Clock;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.LedgerSnapshot;
+import io.blockdb.raft.log.LogFiles;
+import io.blockdb.raft.log.Positions;
+import io.blockdb.raft.log.ProposalCodec;
+import io.blockdb.raft.log.ProposalHead;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -35,7 +43,6 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.SnapshotRetentionPolicy;
@@ -217,7 +224,7 @@ final class LedgerStateMachine extends BaseStateMachine {
             recent.put(head.blocks(), head.lastHash());
         }
         TermIndex last = point == null ? null : TermIndex.valueOf(point.term(), point.index());
-        snapshot = last == null ? null : new Snapshot(last);
+        snapshot = last == null ? null : new LedgerSnapshot(last);
         setLastAppliedTermIndex(last == null ? TermIndex.INITIAL_VALUE : last);
     }
 
@@ -424,18 +431,18 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId leader) {
-        LOG.info("{} leads {}", Group.nodeId(leader), Group.name(Group.shardOf(self.getGroupId())));
+        LOG.info("{} leads {}", Voter.nameOf(leader), GroupIds.name(GroupIds.shardOf(self.getGroupId())));
     }
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto configuration) {
         String names = configuration.getPeersList().stream()
-                .map(peer -> Group.nodeId(RaftPeerId.valueOf(peer.getId())))
+                .map(peer -> Voter.nameOf(RaftPeerId.valueOf(peer.getId())))
                 .sorted()
                 .collect(Collectors.joining(", "));
         if (!names.equals(members)) {
             members = names;
-            LOG.info("the members of {} are {}", Group.name(Group.shardOf(group())), names);
+            LOG.info("the members of {} are {}", GroupIds.name(GroupIds.shardOf(group())), names);
         }
     }
 
@@ -481,7 +488,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         }
         engine.sync();
         point.write(directory, group());
-        snapshot = new Snapshot(TermIndex.valueOf(point.term(), point.index()));
+        snapshot = new LedgerSnapshot(TermIndex.valueOf(point.term(), point.index()));
         bytesSinceSnapshot.set(0);
         return point.index();
     }
@@ -489,18 +496,6 @@ final class LedgerStateMachine extends BaseStateMachine {
     @Override
     public @Nullable SnapshotInfo getLatestSnapshot() {
         return snapshot;
-    }
-
-    private record Snapshot(TermIndex termIndex) implements SnapshotInfo {
-        @Override
-        public TermIndex getTermIndex() {
-            return termIndex;
-        }
-
-        @Override
-        public List<FileInfo> getFiles() {
-            return List.of();
-        }
     }
 
     @Override

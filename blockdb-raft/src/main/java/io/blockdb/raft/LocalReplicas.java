@@ -9,6 +9,12 @@ import io.blockdb.db.Options;
 import io.blockdb.db.RefusedException;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.raft.calls.Calls;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.placement.Holder;
+import io.blockdb.raft.placement.ReplicaStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -218,7 +224,7 @@ final class LocalReplicas implements Holder, RaftMember.Founder {
                 member.canLead(),
                 member.canSign(),
                 member.group().term(),
-                member.group().peers().stream().map(ReplicaStatus.Voter::of).toList(),
+                member.group().peers().stream().map(Voter::of).toList(),
                 head == null ? 0 : head.blocks(),
                 head == null ? "" : head.lastHash().toString(),
                 open);

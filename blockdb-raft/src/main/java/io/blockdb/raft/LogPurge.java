@@ -1,5 +1,9 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.LogCopies;
+import io.blockdb.raft.log.LogFiles;
+import io.blockdb.raft.log.OpenLogFile;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.concurrent.CompletionException;

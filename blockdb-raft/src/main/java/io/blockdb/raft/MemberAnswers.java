@@ -8,6 +8,8 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.MemberService.BlockSink;
 import io.blockdb.raft.MemberService.Submitted;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.AppliedPoint;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +73,7 @@ final class MemberAnswers implements MemberService.Handler {
                 member.problem(),
                 member.canLead(),
                 member.canSign(),
-                member.group().peers().stream().map(ReplicaStatus.Voter::of).toList(),
+                member.group().peers().stream().map(Voter::of).toList(),
                 point == null ? -1 : point.index(),
                 point == null ? 0 : point.blocks(),
                 head == null ? 0 : head.entries(),

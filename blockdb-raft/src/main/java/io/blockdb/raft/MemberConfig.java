@@ -1,6 +1,8 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.Options;
+import io.blockdb.raft.calls.ClusterSecret;
+import io.blockdb.raft.calls.MemberCredentials;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

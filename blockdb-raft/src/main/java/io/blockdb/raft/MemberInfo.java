@@ -7,7 +7,10 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
-import io.blockdb.raft.ReplicaStatus.Voter;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.calls.Wire;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.FormerLog;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -69,7 +72,7 @@ record MemberInfo(
      * @param appliedIndex how far it has applied the log; -1 if it has not
      * @param appliedBlocks how many blocks it had then
      * @param entries how many entries its ledger has
-     * @param supersededBy the newer {@link Generation} that it has met; -1 for none
+     * @param supersededBy the newer {@code Generation} that it has met; -1 for none
      * @param former its log from before a recovery, or null
      */
     record Details(
@@ -117,7 +120,7 @@ record MemberInfo(
     /** Whether it is a member, and not another server at its address. An older release tells only its name. */
     boolean is(RaftPeerId member) {
         return details.peerId().isEmpty()
-                ? nodeId.equals(Group.nodeId(member))
+                ? nodeId.equals(Voter.nameOf(member))
                 : details.peerId().equals(member.toString());
     }
 
@@ -135,7 +138,7 @@ record MemberInfo(
     List<String> names() {
         return Stream.of(members.split(" ", -1))
                 .filter(id -> !id.isEmpty())
-                .map(id -> Group.nodeId(RaftPeerId.valueOf(id)))
+                .map(id -> Voter.nameOf(RaftPeerId.valueOf(id)))
                 .toList();
     }
 

@@ -7,6 +7,8 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.raft.calls.Answers;
+import io.blockdb.raft.calls.Channels;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

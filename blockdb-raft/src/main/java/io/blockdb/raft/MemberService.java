@@ -6,12 +6,12 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Hash;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Line;
+import io.blockdb.raft.calls.ReadAhead;
+import io.blockdb.raft.calls.Rpc;
+import io.blockdb.raft.calls.ShardHeader;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,8 +23,6 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.Context;
-import org.apache.ratis.thirdparty.io.grpc.Drainable;
-import org.apache.ratis.thirdparty.io.grpc.KnownLength;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor.MethodType;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
@@ -43,79 +41,33 @@ import org.slf4j.LoggerFactory;
  * cluster needs one port, one set of certificates and one rule of access.
  */
 final class MemberService {
-    static final String NAME = "blockdb.Member";
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberService.class);
     private static final long FULL_WAIT_NANOS = 1_000_000;
     private static final byte[] NOTHING = {};
 
-    private static final MethodDescriptor<byte[], byte[]> INFO = method("Info", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> PROPOSE = method("Propose", MethodType.BIDI_STREAMING);
-    private static final MethodDescriptor<byte[], byte[]> LOG_STATE = method("LogState", MethodType.BIDI_STREAMING);
-    private static final MethodDescriptor<byte[], byte[]> CHANGE = method("Change", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> INVITE = method("Invite", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> DISMISS = method("Dismiss", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> STATE = method("State", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> COMPARE = method("Compare", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> CHECKPOINT = method("Checkpoint", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> COSIGN = method("Cosign", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> ERASED = method("Erased", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> CONFIRM = method("Confirm", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> LOG_END = method("LogEnd", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> KEYS = method("Keys", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> ASK = method("Ask", MethodType.UNARY);
-    private static final MethodDescriptor<byte[], byte[]> BLOCKS = method("Blocks", MethodType.SERVER_STREAMING);
+    private static final MethodDescriptor<byte[], byte[]> INFO = Rpc.method(Rpc.MEMBER, Rpc.INFO, MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> PROPOSE =
+            Rpc.method(Rpc.MEMBER, "Propose", MethodType.BIDI_STREAMING);
+    private static final MethodDescriptor<byte[], byte[]> LOG_STATE =
+            Rpc.method(Rpc.MEMBER, "LogState", MethodType.BIDI_STREAMING);
+    private static final MethodDescriptor<byte[], byte[]> CHANGE = Rpc.method(Rpc.MEMBER, "Change", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> INVITE = Rpc.method(Rpc.MEMBER, "Invite", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> DISMISS = Rpc.method(Rpc.MEMBER, "Dismiss", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> STATE = Rpc.method(Rpc.MEMBER, "State", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> COMPARE = Rpc.method(Rpc.MEMBER, "Compare", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> CHECKPOINT =
+            Rpc.method(Rpc.MEMBER, "Checkpoint", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> COSIGN = Rpc.method(Rpc.MEMBER, "Cosign", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> ERASED = Rpc.method(Rpc.MEMBER, "Erased", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> CONFIRM = Rpc.method(Rpc.MEMBER, "Confirm", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> LOG_END = Rpc.method(Rpc.MEMBER, "LogEnd", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> KEYS = Rpc.method(Rpc.MEMBER, "Keys", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> ASK = Rpc.method(Rpc.MEMBER, "Ask", MethodType.UNARY);
+    private static final MethodDescriptor<byte[], byte[]> BLOCKS =
+            Rpc.method(Rpc.MEMBER, "Blocks", MethodType.SERVER_STREAMING);
 
     private MemberService() {}
-
-    private static MethodDescriptor<byte[], byte[]> method(String name, MethodType type) {
-        Bytes bytes = new Bytes();
-        return MethodDescriptor.newBuilder(bytes, bytes)
-                .setType(type)
-                .setFullMethodName(NAME + "/" + name)
-                .build();
-    }
-
-    /** Whether a call asks who has an address. The caller judges the answer. */
-    static boolean isForAnybody(MethodDescriptor<?, ?> method) {
-        return method.getFullMethodName().equals(INFO.getFullMethodName());
-    }
-
-    /** Messages are arrays of bytes. gRPC copies them once, because their length is known. */
-    static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
-        @Override
-        public InputStream stream(byte[] value) {
-            return new KnownBytes(value);
-        }
-
-        @Override
-        public byte[] parse(InputStream stream) {
-            try {
-                if (!(stream instanceof KnownLength)) {
-                    return stream.readAllBytes();
-                }
-                byte[] bytes = new byte[stream.available()];
-                new DataInputStream(stream).readFully(bytes);
-                return bytes;
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-        }
-    }
-
-    private static final class KnownBytes extends ByteArrayInputStream implements KnownLength, Drainable {
-        KnownBytes(byte[] bytes) {
-            super(bytes);
-        }
-
-        @Override
-        public int drainTo(OutputStream target) throws IOException {
-            int length = count - pos;
-            target.write(buf, pos, length);
-            pos = count;
-            return length;
-        }
-    }
 
     // ---- Answering
 
@@ -186,7 +138,7 @@ final class MemberService {
     /** @param workers runs what may take long */
     @SuppressWarnings("FutureReturnValueIgnored") // If an answer cannot be sent, the member that asked is gone.
     static ServerServiceDefinition define(Handler handler, Executor workers) {
-        return ServerServiceDefinition.builder(NAME)
+        return ServerServiceDefinition.builder(Rpc.MEMBER)
                 .addMethod(INFO, unary(workers, request -> handler.info().encode()))
                 .addMethod(CONFIRM, unary(workers, request -> handler.confirm().encode()))
                 .addMethod(
@@ -235,7 +187,7 @@ final class MemberService {
                         ServerCalls.asyncUnaryCall((request, out) -> handler.question(request)
                                 .whenComplete((answer, failure) -> {
                                     if (failure != null) {
-                                        out.onError(failure(new IOException(failure)));
+                                        out.onError(Rpc.failure(new IOException(failure)));
                                         return;
                                     }
                                     out.onNext(answer);
@@ -263,18 +215,12 @@ final class MemberService {
             try {
                 bytes = answer.to(request);
             } catch (IOException | RuntimeException e) {
-                out.onError(failure(e));
+                out.onError(Rpc.failure(e));
                 return;
             }
             out.onNext(bytes);
             out.onCompleted();
         }));
-    }
-
-    private static StatusRuntimeException failure(Exception e) {
-        return (e instanceof MemberRefusedException ? Status.FAILED_PRECONDITION : Status.ABORTED)
-                .withDescription(String.valueOf(e.getMessage()))
-                .asRuntimeException();
     }
 
     private static void sendBlocks(Handler handler, byte[] request, ServerCallStreamObserver<byte[]> out) {
@@ -292,7 +238,7 @@ final class MemberService {
         } catch (IOException | RuntimeException e) {
             LOG.info("blocks were not sent to their end: {}", e.toString());
             if (!out.isCancelled()) {
-                out.onError(failure(e));
+                out.onError(Rpc.failure(e));
             }
         }
     }
@@ -430,7 +376,7 @@ final class MemberService {
         try {
             return ClientCalls.blockingUnaryCall(server, method, options, request);
         } catch (StatusRuntimeException e) {
-            throw answered(server, e);
+            throw Rpc.answered(server, e);
         }
     }
 
@@ -446,7 +392,7 @@ final class MemberService {
 
             @Override
             public void onError(Throwable failure) {
-                future.completeExceptionally(answered(server, failure));
+                future.completeExceptionally(Rpc.answered(server, failure));
             }
 
             @Override
@@ -457,22 +403,5 @@ final class MemberService {
         // A call inherits the context of its thread, and would end with the call that this thread handles.
         Context.ROOT.run(() -> ClientCalls.asyncUnaryCall(server.newCall(method, within(millis)), request, observer));
         return future;
-    }
-
-    /** What a server answered, or why it did not. */
-    static IOException answered(Channel server, Throwable failure) {
-        Status status = Status.fromThrowable(failure);
-        String description = status.getDescription();
-        if (description != null && status.getCode() == Status.Code.FAILED_PRECONDITION) {
-            return new MemberRefusedException(description);
-        }
-        if (description != null && status.getCode() == Status.Code.ABORTED) {
-            return new IOException(description, failure);
-        }
-        return new IOException(
-                status.getCode() == RaftPort.STRANGER.getCode()
-                        ? "another server has the address " + server.authority() + ": " + description
-                        : server.authority() + " does not answer: " + status.getCode(),
-                failure);
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.calls.Voter;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
@@ -40,7 +41,7 @@ public record MemberStatus(
 
     static MemberStatus neverHeard(RaftPeer peer, boolean holdsErased) {
         return new MemberStatus(
-                Group.nodeId(peer.getId()),
+                Voter.nameOf(peer.getId()),
                 peer.getAddress(),
                 "",
                 "",

@@ -1,5 +1,8 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.Voter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -271,14 +274,14 @@ final class Membership {
     }
 
     private void requireMajorityWithout(List<RaftPeer> peers, RaftPeer removed) throws IOException {
-        String name = Group.nodeId(removed.getId());
+        String name = Voter.nameOf(removed.getId());
         if (peers.size() == 1) {
             throw new MemberRefusedException("'" + name + "' is the only member");
         }
         List<String> lost = new ArrayList<>();
         for (RaftPeer peer : peers) {
             if (!peer.equals(removed) && !group.isSelf(peer) && group.isLost(peer)) {
-                lost.add(Group.nodeId(peer.getId()));
+                lost.add(Voter.nameOf(peer.getId()));
             }
         }
         int left = peers.size() - 1;

@@ -2,6 +2,9 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.log.LogFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,6 +61,6 @@ public record PeerFile(String peerId, String raftAddress) {
 
     /** The member's name. */
     public String nodeId() {
-        return Group.nodeId(RaftPeerId.valueOf(peerId));
+        return Voter.nameOf(RaftPeerId.valueOf(peerId));
     }
 }

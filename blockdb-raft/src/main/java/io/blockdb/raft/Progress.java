@@ -1,6 +1,9 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.Engine;
+import io.blockdb.raft.calls.Answers;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.log.AppliedPoint;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -10,6 +10,10 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Replication;
 import io.blockdb.raft.MemberService.Submitted;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.ProposalCodec;
+import io.blockdb.raft.log.ProposalHead;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -311,6 +315,6 @@ final class Proposer implements Replication {
 
     @Override
     public Set<String> otherNodes() {
-        return group.others().stream().map(peer -> Group.nodeId(peer.getId())).collect(Collectors.toSet());
+        return group.others().stream().map(peer -> Voter.nameOf(peer.getId())).collect(Collectors.toSet());
     }
 }

@@ -1,5 +1,7 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Voter;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Map;
@@ -53,7 +55,7 @@ final class Questions {
         asked.remove(group.leader());
         for (RaftPeer member : asked) {
             if (isSilent(member)) {
-                IOException silence = new IOException(Group.nodeId(member.getId()) + " does not answer");
+                IOException silence = new IOException(Voter.nameOf(member.getId()) + " does not answer");
                 open.values().stream()
                         .filter(question -> question.member().equals(member))
                         .forEach(question -> question.answer().completeExceptionally(silence));

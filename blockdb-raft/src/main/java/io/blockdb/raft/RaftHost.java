@@ -1,6 +1,17 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Identity;
+import io.blockdb.raft.calls.MemberCredentials;
+import io.blockdb.raft.calls.MemberTls;
+import io.blockdb.raft.calls.RaftPort;
+import io.blockdb.raft.calls.ShardHeader;
+import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.LogCopies;
+import io.blockdb.raft.log.LogFiles;
+import io.blockdb.raft.log.OpenLogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -52,7 +63,7 @@ final class RaftHost {
     private volatile boolean closing;
 
     RaftHost(MemberConfig config, ShardSettings settings) throws IOException {
-        RaftPort.check(config);
+        RaftPort.check(config.host(), config.raftPort(), config.credentials() != null || config.open());
         OpenLogFile.requireSupported();
         ExitUtils.disableSystemExit();
         this.config = config;
@@ -90,7 +101,7 @@ final class RaftHost {
     }
 
     private boolean isAway(RaftGroupId id) {
-        RaftMember member = members.get(Group.shardOf(id));
+        RaftMember member = members.get(GroupIds.shardOf(id));
         return member != null && member.group().isAway();
     }
 
@@ -208,8 +219,8 @@ final class RaftHost {
                 .setParameters(parameters)
                 .setOption(StartupOption.RECOVER)
                 .setStateMachineRegistry(id -> Objects.requireNonNull(
-                                members.get(Group.shardOf(id)),
-                                "the ledger of shard " + Group.shardOf(id) + " is missing")
+                                members.get(GroupIds.shardOf(id)),
+                                "the ledger of shard " + GroupIds.shardOf(id) + " is missing")
                         .newStateMachine())
                 .build();
         server = built;

@@ -1,5 +1,6 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.log.LogFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,9 +15,6 @@ import org.apache.ratis.util.SizeInBytes;
 
 /** How Ratis is set up, and why it differs from its defaults. */
 final class RaftSettings {
-    /** The longest entry of the log. A proposal holds at most one block's worth of batches. Must never be lowered. */
-    static final String ENTRY_MAX = "24MB";
-
     /** Must be longer than the longest entry. */
     private static final String WRITE_BUFFER = "25MB";
 
@@ -58,7 +56,7 @@ final class RaftSettings {
         set(properties, "leaderelection.leader.step-down.wait-time", 2 * election.toMillis() + "ms");
         // Otherwise Ratis appends a second entry after each commit, to note the commit index.
         set(properties, "log.log-metadata.enabled", "false");
-        set(properties, "log.appender.buffer.byte-limit", ENTRY_MAX);
+        set(properties, "log.appender.buffer.byte-limit", LogFiles.ENTRY_MAX);
         set(properties, "log.write.buffer.size", WRITE_BUFFER);
         set(properties, "log.segment.cache.num.max", "2");
         set(properties, "log.segment.cache.size.max", "64MB");

@@ -1,6 +1,9 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.Engine;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.raft.log.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

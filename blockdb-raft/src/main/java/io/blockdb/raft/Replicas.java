@@ -3,6 +3,16 @@ package io.blockdb.raft;
 import io.blockdb.db.Options;
 import io.blockdb.db.Resources;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.calls.Calls;
+import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.placement.Balancer;
+import io.blockdb.raft.placement.Census;
+import io.blockdb.raft.placement.Holder;
+import io.blockdb.raft.placement.Placement;
+import io.blockdb.raft.placement.ReplicaStatus;
+import io.blockdb.raft.placement.Whereabouts;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -70,7 +80,7 @@ public final class Replicas implements AutoCloseable {
         this.host = new RaftHost(config.at(config.directory(), each), settings);
         this.calls = new Calls(host.channels, workers);
         this.local = new LocalReplicas(host, calls);
-        this.whereabouts = new Whereabouts(config.raftAddress(), local, calls, workers);
+        this.whereabouts = new Whereabouts(config.raftAddress(), local::replicas, calls, workers);
         calls.serve(Holder.class, 0, local);
     }
 
@@ -199,7 +209,7 @@ public final class Replicas implements AutoCloseable {
     public String unready() throws IOException {
         Census census = lastCensus();
         RaftMember first = host.member(0);
-        ReplicaStatus.Voter self = ReplicaStatus.Voter.of(host.self());
+        Voter self = Voter.of(host.self());
         if (first == null || !first.waitingFor().isEmpty() || !census.members().contains(self)) {
             return "this server does not belong to a cluster yet";
         }
@@ -216,7 +226,7 @@ public final class Replicas implements AutoCloseable {
         return "";
     }
 
-    private String unready(Census census, int shard, ReplicaStatus.Voter self) {
+    private String unready(Census census, int shard, Voter self) {
         RaftMember member = host.member(shard);
         if (census.leader(shard) == null) {
             return "it has no leader with a majority now";

@@ -1,6 +1,8 @@
 package io.blockdb.raft;
 
 import io.blockdb.io.Environment.Clock;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Voter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -126,7 +128,7 @@ final class Roster {
             Answer last = answers.get(peer.getId());
             if (last != null) {
                 members.add(status(own, last, answered.stream().anyMatch(info -> info.is(peer.getId())), false));
-            } else if (!Group.nodeId(peer.getId()).equals(own.nodeId())) {
+            } else if (!Voter.nameOf(peer.getId()).equals(own.nodeId())) {
                 members.add(MemberStatus.neverHeard(peer, own.erasedBlocks() > 0));
             }
         }
@@ -162,7 +164,7 @@ final class Roster {
     String nodeAt(String raftAddress) {
         for (RaftPeer peer : group.peers()) {
             if (peer.getAddress().equals(raftAddress)) {
-                return Group.nodeId(peer.getId());
+                return Voter.nameOf(peer.getId());
             }
         }
         return "";

@@ -4,6 +4,8 @@ import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Condition;
 import io.blockdb.db.Revision;
+import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.log.ProposalCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

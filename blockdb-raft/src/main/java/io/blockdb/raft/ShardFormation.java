@@ -2,7 +2,11 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.raft.ReplicaStatus.Voter;
+import io.blockdb.raft.calls.Calls;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.placement.Holder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,5 +1,7 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Voter;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.util.Collection;
@@ -73,7 +75,7 @@ final class Succession {
         if (leader == null || !refusesConnections(leader) || !isBestCandidate(division, leader)) {
             return;
         }
-        LOG.info("the process of the leader {} has ended; this member starts an election", Group.nodeId(id));
+        LOG.info("the process of the leader {} has ended; this member starts an election", Voter.nameOf(id));
         group.standForElection(id);
     }
 

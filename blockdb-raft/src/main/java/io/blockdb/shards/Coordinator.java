@@ -14,7 +14,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.raft.Blocking;
+import io.blockdb.raft.calls.Blocking;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
@@ -161,7 +161,8 @@ final class Coordinator {
         if (first.getValue() instanceof DiskFullException || first.getValue() instanceof CorruptionException) {
             return (IOException) first.getValue();
         }
-        return new ReadOnlyException( "nothing was written, because shard " + first.getKey() + " has failed: "
+        return new ReadOnlyException(
+                "nothing was written, because shard " + first.getKey() + " has failed: "
                         + first.getValue().getMessage(),
                 first.getValue());
     }

@@ -14,7 +14,7 @@ import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.CommitRecord;
-import io.blockdb.raft.Blocking;
+import io.blockdb.raft.calls.Blocking;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.blockdb.shards;
 
 import io.blockdb.db.Commit;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.raft.Blocking;
 import io.blockdb.raft.ShardService.Call;
+import io.blockdb.raft.calls.Blocking;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

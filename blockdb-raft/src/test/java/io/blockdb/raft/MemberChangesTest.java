@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.raft.calls.MemberRefusedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -13,6 +13,8 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Identity;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;

@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.ClusterSecret;
+import io.blockdb.raft.calls.Identity;
+import io.blockdb.raft.calls.MemberTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,7 +71,7 @@ class SecurityTest {
     void withoutASecretThePortStaysOnTheLoopbackAddress() {
         MemberConfig config = new MemberConfig(
                 "a", "0.0.0.0", 0, "a:1", "", List.of(), false, Duration.ofSeconds(1), root, Members.OPTIONS);
-        IOException refused = assertThrows(IOException.class, () -> RaftPort.check(config));
+        IOException refused = assertThrows(IOException.class, () -> new RaftHost(config, ShardSettings.ONE_LEDGER));
         assertTrue(refused.getMessage().contains("CLUSTER_SECRET"), refused.getMessage());
     }
 

@@ -11,6 +11,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.raft.log.OpenLogFile;
 import io.blockdb.testing.Cable;
 import io.blockdb.testing.Ports;
 import io.blockdb.testing.Seed;

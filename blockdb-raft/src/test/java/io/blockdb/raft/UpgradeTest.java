@@ -12,6 +12,7 @@ import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.raft.calls.MemberRefusedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

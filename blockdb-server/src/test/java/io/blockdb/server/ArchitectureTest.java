@@ -38,14 +38,14 @@ class ArchitectureTest {
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
-            "", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft"),
+            "", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft.."),
             ".http",
                     List.of(
                             "io.javalin..",
                             "org.eclipse.jetty..",
                             "jakarta.servlet..",
                             "kotlin..",
-                            "io.blockdb.raft",
+                            "io.blockdb.raft..",
                             "io.blockdb.shards",
                             "com.fasterxml.jackson.core..",
                             "io.blockdb.ledger",
@@ -55,7 +55,7 @@ class ArchitectureTest {
                     List.of(
                             "com.fasterxml.jackson.core..",
                             "io.blockdb.ledger",
-                            "io.blockdb.raft",
+                            "io.blockdb.raft..",
                             "io.blockdb.shards"),
             ".metrics",
                     List.of(
@@ -64,7 +64,7 @@ class ArchitectureTest {
                             "io.prometheus.metrics..",
                             "com.fasterxml.jackson.core.."),
             ".security", List.of("com.fasterxml.jackson.core.."),
-            ".node", List.of("io.blockdb.io", "io.blockdb.raft", "io.blockdb.shards"),
+            ".node", List.of("io.blockdb.io", "io.blockdb.raft..", "io.blockdb.shards"),
             ".config", List.of("org.tomlj..", "io.blockdb.io", "com.sun.management.."));
 
     /** The JDK, annotations, logging, and the public packages of the engine. */

@@ -2,8 +2,8 @@ package io.blockdb.server.feed;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.LedgerFeed;
-import io.blockdb.raft.NotServedException;
 import io.blockdb.raft.ShardService;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;

@@ -1,7 +1,7 @@
 package io.blockdb.server.feed;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.raft.NotServedException;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.feed.WatchRefusedException.Reason;
 import java.io.IOException;
 import java.util.ArrayList;

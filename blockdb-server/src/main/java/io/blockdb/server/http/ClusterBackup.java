@@ -2,10 +2,10 @@ package io.blockdb.server.http;
 
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.BackupSource;
-import io.blockdb.raft.Census;
-import io.blockdb.raft.NotServedException;
-import io.blockdb.raft.ReplicaStatus;
 import io.blockdb.raft.ShardService;
+import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.raft.placement.Census;
+import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;

@@ -2,7 +2,7 @@ package io.blockdb.server.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.BlockDb;
-import io.blockdb.raft.Move;
+import io.blockdb.raft.placement.Move;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.ClusterStatus;

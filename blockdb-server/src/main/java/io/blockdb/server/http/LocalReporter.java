@@ -4,7 +4,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.Stats;
-import io.blockdb.raft.NotServedException;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.metrics.ReplicaFigures;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.UnavailableException;

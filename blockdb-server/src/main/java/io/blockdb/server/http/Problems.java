@@ -13,7 +13,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.WithheldException;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.locks.DeadlockException;
-import io.blockdb.raft.NotServedException;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.node.ChangeRefusedException;
 import io.blockdb.server.node.NoLeaderException;
 import io.blockdb.server.node.UnavailableException;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.ByteWriter;
 import io.blockdb.db.OutcomeUnknownException;
-import io.blockdb.raft.NotServedException;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.shards.Shards;

@@ -1,8 +1,9 @@
 package io.blockdb.server.node;
 
-import io.blockdb.raft.Census;
 import io.blockdb.raft.MemberStatus;
-import io.blockdb.raft.ReplicaStatus;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.placement.Census;
+import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.node.ClusterHealth.Problem;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ final class HealthSurvey {
         int wanted = Math.min(replicationFactor, census.members().size());
         for (int shard = 0; shard < shards; shard++) {
             Map<String, String> voters = new TreeMap<>();
-            for (ReplicaStatus.Voter voter : census.voters(shard)) {
+            for (Voter voter : census.voters(shard)) {
                 voters.put(voter.nodeId(), problem(census, shard, voter));
             }
             survey.add(shard, census.leader(shard) != null, voters);
@@ -49,7 +50,7 @@ final class HealthSurvey {
         return survey.result();
     }
 
-    private static String problem(Census census, int shard, ReplicaStatus.Voter voter) {
+    private static String problem(Census census, int shard, Voter voter) {
         ReplicaStatus replica = census.of(shard, voter);
         if (replica != null) {
             return replica.problem();

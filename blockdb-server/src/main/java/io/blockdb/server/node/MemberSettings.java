@@ -1,10 +1,10 @@
 package io.blockdb.server.node;
 
 import io.blockdb.db.Options;
-import io.blockdb.raft.ClusterSecret;
-import io.blockdb.raft.MemberCertificate;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberTimes;
+import io.blockdb.raft.calls.ClusterSecret;
+import io.blockdb.raft.calls.MemberCertificate;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.tls.Certificates;

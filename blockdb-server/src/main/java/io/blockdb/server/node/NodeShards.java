@@ -2,13 +2,13 @@ package io.blockdb.server.node;
 
 import io.blockdb.db.Commit;
 import io.blockdb.db.Principals;
-import io.blockdb.raft.Census;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
-import io.blockdb.raft.ReplicaStatus;
 import io.blockdb.raft.Replicas;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardSettings;
+import io.blockdb.raft.placement.Census;
+import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.shards.ShardedStore;
 import io.blockdb.shards.Shards;

@@ -1,10 +1,11 @@
 package io.blockdb.server.node;
 
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.raft.Census;
-import io.blockdb.raft.Move;
-import io.blockdb.raft.ReplicaStatus;
 import io.blockdb.raft.Replicas;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.placement.Census;
+import io.blockdb.raft.placement.Move;
+import io.blockdb.raft.placement.ReplicaStatus;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -74,8 +75,7 @@ public record ShardStatus(
 
     static ShardStatus of(int shard, String ledgerId, Census census, List<Move> plan) {
         ReplicaStatus leader = census.leader(shard);
-        List<String> voters =
-                census.voters(shard).stream().map(ReplicaStatus.Voter::nodeId).toList();
+        List<String> voters = census.voters(shard).stream().map(Voter::nodeId).toList();
         Map<String, Replica> replicas = new TreeMap<>();
         voters.forEach(id -> replicas.put(id, new Replica(id, "Unreachable", true, 0, "", "it does not answer")));
         for (ReplicaStatus each : census.of(shard)) {

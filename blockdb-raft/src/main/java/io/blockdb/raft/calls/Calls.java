@@ -1,0 +1,143 @@
+package io.blockdb.raft.calls;
+
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.db.OutcomeUnknownException;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.lang.reflect.Type;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
+import org.apache.ratis.thirdparty.io.grpc.stub.ServerCalls;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets members call Java interfaces of each other over the Raft port. The methods of such an interface have different names,
+ * declare {@link IOException}, and use the types that {@link Wire} knows. A call blocks a thread on both members.
+ *
+ * <p>Threading: any thread.
+ */
+public final class Calls {
+    static final String NAME = "blockdb.Calls";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Calls.class);
+    private static final MethodDescriptor<byte[], byte[]> CALL =
+            Rpc.method(NAME, "Call", MethodDescriptor.MethodType.UNARY);
+
+    private final Channels channels;
+    private final Executor workers;
+    private final Map<String, Served> served = new ConcurrentHashMap<>();
+
+    private record Served(Object target, Method method) {}
+
+    public Calls(Channels channels, Executor workers) {
+        this.channels = channels;
+        this.workers = workers;
+    }
+
+    /** Answers the calls of an interface for a shard. */
+    public <T> void serve(Class<T> type, int shard, T target) {
+        for (Method method : type.getMethods()) {
+            method.setAccessible(true);
+            served.put(name(method, shard), new Served(target, method));
+        }
+    }
+
+    private static String name(Method method, int shard) {
+        return method.getDeclaringClass().getSimpleName() + "." + method.getName() + " of shard " + shard;
+    }
+
+    /**
+     * An interface of another member. A call throws {@link NotServedException} if it surely had no effect, and {@link
+     * OutcomeUnknownException} if there is no answer.
+     */
+    public <T> T at(Voter server, Class<T> type, int shard, Duration patience) {
+        return proxy(type, (proxy, method, arguments) -> call(server, shard, method, arguments, patience));
+    }
+
+    public static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+    }
+
+    private @Nullable Object call(Voter server, int shard, Method method, Object[] arguments, Duration patience)
+            throws Exception {
+        ByteWriter out = new ByteWriter(256).text(name(method, shard));
+        Type[] types = method.getGenericParameterTypes();
+        for (int i = 0; i < types.length; i++) {
+            Wire.write(out, types[i], arguments[i]);
+        }
+        byte[] answer = send(server, out.toBytes(), patience);
+        ByteReader in = new ByteReader(server.raftAddress(), 0, answer, 0, answer.length);
+        if (Wire.read(in, CallFailure.class) instanceof CallFailure failure) {
+            throw failure.exception();
+        }
+        return Wire.read(in, method.getGenericReturnType());
+    }
+
+    private byte[] send(Voter server, byte[] request, Duration patience) throws IOException {
+        Channel channel = channels.to(server.raftAddress(), server.peerId());
+        try {
+            return ClientCalls.blockingUnaryCall(
+                    channel,
+                    CALL,
+                    CallOptions.DEFAULT.withDeadlineAfter(patience.toMillis(), TimeUnit.MILLISECONDS),
+                    request);
+        } catch (StatusRuntimeException e) {
+            String message = String.valueOf(Rpc.answered(channel, e).getMessage());
+            throw e.getCause() instanceof ConnectException || e.getStatus().getCode() == RaftPort.STRANGER.getCode()
+                    ? new NotServedException(message)
+                    : new OutcomeUnknownException(message, e);
+        }
+    }
+
+    public ServerServiceDefinition service() {
+        return ServerServiceDefinition.builder(NAME)
+                .addMethod(
+                        CALL,
+                        ServerCalls.asyncUnaryCall((request, out) -> workers.execute(() -> {
+                            out.onNext(answer(request));
+                            out.onCompleted();
+                        })))
+                .build();
+    }
+
+    private byte[] answer(byte[] request) {
+        ByteWriter out = new ByteWriter(256);
+        try {
+            ByteReader in = new ByteReader("a call between members", 0, request, 0, request.length);
+            String name = in.text();
+            Served call = served.get(name);
+            if (call == null) {
+                throw new NotServedException("the member does not serve " + name);
+            }
+            Type[] types = call.method.getGenericParameterTypes();
+            @Nullable Object[] arguments = new Object[types.length];
+            for (int i = 0; i < types.length; i++) {
+                arguments[i] = Wire.read(in, types[i]);
+            }
+            Wire.write(out, CallFailure.class, null);
+            Wire.write(out, call.method.getGenericReturnType(), call.method.invoke(call.target, arguments));
+        } catch (IOException | ReflectiveOperationException | RuntimeException e) {
+            Throwable failure = e instanceof InvocationTargetException thrown ? thrown.getTargetException() : e;
+            LOG.debug("a call of another member failed", failure);
+            out.clear();
+            Wire.write(out, CallFailure.class, CallFailure.of(failure));
+        }
+        return out.toBytes();
+    }
+}

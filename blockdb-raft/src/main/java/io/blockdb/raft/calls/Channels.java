@@ -1,0 +1,135 @@
+package io.blockdb.raft.calls;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptors;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.Context;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.netty.NegotiationType;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connections to the other members, one for each address. They connect when they are used, and again after they broke. Each
+ * call names the {@link Identity} that it is meant for.
+ */
+public final class Channels implements AutoCloseable {
+    /** A connection is tested after this silence, so that no call waits for ever for a machine that is gone. */
+    public static final int SILENCE_SECONDS = 10;
+
+    /** More than the longest block. */
+    private static final int MESSAGE_MAX = 68 << 20;
+
+    private static final int WINDOW = 4 << 20;
+
+    private final Map<String, ManagedChannel> channels;
+    private final Map<LineKey, Line> lines = new ConcurrentHashMap<>();
+    private final @Nullable SslContext tls;
+    private final IntFunction<Identity> identities;
+    private final int shard;
+
+    private record LineKey(RaftPeerId member, MethodDescriptor<byte[], byte[]> method) {}
+
+    /**
+     * @param tls null: connections are not encrypted
+     * @param identities that of this server's replica of a shard
+     */
+    public Channels(@Nullable GrpcTlsConfig tls, IntFunction<Identity> identities) {
+        this.tls = tls == null ? null : GrpcUtil.buildSslContextForClient(tls);
+        this.channels = new ConcurrentHashMap<>();
+        this.identities = identities;
+        this.shard = 0;
+    }
+
+    /** Uses the same connections, and reaches the replicas of one shard. */
+    public Channels(Channels shared, int shard) {
+        this.tls = shared.tls;
+        this.channels = shared.channels;
+        this.identities = shared.identities;
+        this.shard = shard;
+    }
+
+    /** Has later calls to a member use a new connection. Calls in progress go on. */
+    public void reconnect(RaftPeer member) {
+        ManagedChannel channel = channels.get(member.getAddress());
+        if (channel != null) {
+            channel.enterIdle();
+        }
+    }
+
+    /** Ends the open lines, and keeps the connections. */
+    public void closeLines() {
+        lines.values().forEach(Line::close);
+    }
+
+    public Channel to(RaftPeer member) {
+        return to(member.getAddress(), member.getId().toString());
+    }
+
+    /** The way to whichever server of this cluster has an address. */
+    public Channel to(String address) {
+        return to(address, "");
+    }
+
+    /** @param peerId the member's id in Raft; empty if it is not known */
+    public Channel to(String address, String peerId) {
+        ManagedChannel channel = channels.computeIfAbsent(address, this::open);
+        if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            // By itself it would wait for up to two minutes, also for a member that has just returned.
+            channel.resetConnectBackoff();
+        }
+        Metadata headers = identities.apply(shard).headersFor(peerId);
+        ShardHeader.name(headers, shard);
+        return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    /** The open line to a member for one kind of request. */
+    public Line line(RaftPeer member, MethodDescriptor<byte[], byte[]> method) {
+        LineKey key = new LineKey(member.getId(), method);
+        Line line = lines.get(key);
+        if (line != null && line.isUsable()) {
+            return line;
+        }
+        if (line != null && lines.remove(key, line)) {
+            line.close();
+        }
+        // A call inherits the context of its thread, and would end with the request that this thread answers.
+        Context before = Context.ROOT.attach();
+        try {
+            return lines.computeIfAbsent(key, unused -> new Line(to(member), method));
+        } finally {
+            Context.ROOT.detach(before);
+        }
+    }
+
+    private ManagedChannel open(String address) {
+        NettyChannelBuilder builder = NettyChannelBuilder.forTarget(address)
+                .proxyDetector(unused -> null)
+                .disableRetry()
+                .keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
+                .maxInboundMessageSize(MESSAGE_MAX)
+                .flowControlWindow(WINDOW);
+        SslContext context = tls;
+        return (context == null
+                        ? builder.negotiationType(NegotiationType.PLAINTEXT)
+                        : builder.useTransportSecurity().sslContext(context))
+                .build();
+    }
+
+    @Override
+    public void close() {
+        channels.values().forEach(ManagedChannel::shutdownNow);
+    }
+}

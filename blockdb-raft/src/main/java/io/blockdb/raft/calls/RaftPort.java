@@ -1,0 +1,178 @@
+package io.blockdb.raft.calls;
+
+import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.Arrays;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.util.ProtoUtils;
+
+/** Who may do what on the port for the other members. */
+public final class RaftPort {
+    /** The answer to a call that is meant for another server. The call has had no effect. */
+    static final Status STRANGER = Status.NOT_FOUND;
+
+    private RaftPort() {}
+
+    /**
+     * Fails if the port must not or cannot be opened.
+     *
+     * @param beyondLoopback whether it may listen on other addresses than the loopback address
+     * @throws IOException with a reason that names the setting to change
+     */
+    public static void check(String host, int port, boolean beyondLoopback) throws IOException {
+        InetAddress[] addresses = InetAddress.getAllByName(host);
+        if (!beyondLoopback && !Arrays.stream(addresses).allMatch(InetAddress::isLoopbackAddress)) {
+            throw new IOException("the Raft port would listen on " + host + " without a secret, and whoever"
+                    + " reaches it could change the database. Give all members the same CLUSTER_SECRET");
+        }
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(addresses[0], port));
+        } catch (BindException e) {
+            throw new IOException(
+                    "the Raft port " + host + ":" + port + " cannot be opened: " + e.getMessage()
+                            + ". Stop the program that uses it, or choose another one with --raft-port",
+                    e);
+        }
+    }
+
+    /**
+     * Refuses calls that are meant for another server, and the services with which clients of Ratis write and reconfigure.
+     * BlockDB has its own way for both, which checks what is asked for.
+     *
+     * @param identities that of this server's replica of a shard
+     * @param closing whether this member is closing: Ratis then logs every message of the leader as an error, so it gets none
+     * @param away whether this member's part of a group is suspended or starting. Ratis would pass a message to a part that
+     *     has not started yet, which then never starts
+     * @param callBroke is run when a call of Raft breaks off
+     */
+    public static ServerInterceptor membersOnly(
+            IntFunction<Identity> identities,
+            BooleanSupplier closing,
+            Predicate<RaftGroupId> away,
+            Runnable callBroke) {
+        return new ServerInterceptor() {
+            @Override
+            public <Q, A> ServerCall.Listener<Q> interceptCall(
+                    ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+                String service = call.getMethodDescriptor().getServiceName();
+                if (RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)) {
+                    ByteString self =
+                            ByteString.copyFromUtf8(identities.apply(0).member());
+                    return new RaftCall<>(call, next.startCall(call, headers), self, closing, away, callBroke);
+                }
+                if (!Rpc.MEMBER.equals(service) && !Calls.NAME.equals(service)) {
+                    return refuse(call, Status.PERMISSION_DENIED, "this port serves the members of the cluster only");
+                }
+                String difference = Rpc.isForAnybody(call.getMethodDescriptor())
+                        ? ""
+                        : identities.apply(ShardHeader.of(headers)).difference(Identity.of(headers));
+                return difference.isEmpty() ? next.startCall(call, headers) : refuse(call, STRANGER, difference);
+            }
+        };
+    }
+
+    private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, Status status, String reason) {
+        call.close(status.withDescription(reason), new Metadata());
+        return new ServerCall.Listener<>() {};
+    }
+
+    /**
+     * Passes on what another member sends to this one, until this one is closing. Ratis checks the group of a message, but
+     * not its receiver. So a server at the address of a lost member would vote for both.
+     */
+    private static final class RaftCall<Q> extends SimpleForwardingServerCallListener<Q> {
+        private final ServerCall<Q, ?> call;
+        private final ByteString self;
+        private final BooleanSupplier closing;
+        private final Predicate<RaftGroupId> away;
+        private final Runnable callBroke;
+        private boolean refused;
+
+        RaftCall(
+                ServerCall<Q, ?> call,
+                ServerCall.Listener<Q> target,
+                ByteString self,
+                BooleanSupplier closing,
+                Predicate<RaftGroupId> away,
+                Runnable callBroke) {
+            super(target);
+            this.call = call;
+            this.self = self;
+            this.closing = closing;
+            this.away = away;
+            this.callBroke = callBroke;
+        }
+
+        private boolean isOver() {
+            return refused || closing.getAsBoolean();
+        }
+
+        @Override
+        public void onMessage(Q message) {
+            if (isOver()) {
+                return;
+            }
+            RaftRpcRequestProto header = header(message);
+            ByteString receiver = header.getReplyId();
+            if (!receiver.equals(self)) {
+                refused = true;
+                refuse(call, STRANGER, "it is " + self.toStringUtf8() + ", not " + receiver.toStringUtf8());
+            } else if (away.test(ProtoUtils.toRaftGroupId(header.getRaftGroupId()))) {
+                refused = true;
+                refuse(call, Status.UNAVAILABLE, "this member does not take part in that group now");
+            } else {
+                super.onMessage(message);
+            }
+        }
+
+        private static RaftRpcRequestProto header(Object message) {
+            if (message instanceof AppendEntriesRequestProto append) {
+                return append.getServerRequest();
+            }
+            if (message instanceof RequestVoteRequestProto vote) {
+                return vote.getServerRequest();
+            }
+            if (message instanceof InstallSnapshotRequestProto install) {
+                return install.getServerRequest();
+            }
+            return message instanceof StartLeaderElectionRequestProto election
+                    ? election.getServerRequest()
+                    : RaftRpcRequestProto.getDefaultInstance();
+        }
+
+        @Override
+        public void onHalfClose() {
+            if (!isOver()) {
+                super.onHalfClose();
+            }
+        }
+
+        @Override
+        public void onCancel() {
+            if (!isOver()) {
+                callBroke.run();
+                super.onCancel();
+            }
+        }
+    }
+}

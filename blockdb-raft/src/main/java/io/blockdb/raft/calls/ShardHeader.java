@@ -1,0 +1,75 @@
+package io.blockdb.raft.calls;
+
+import java.util.Map;
+import java.util.Objects;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+
+/** Leads a call of {@link Rpc#MEMBER} to the replica of a shard. A call without the header is for shard 0. */
+public final class ShardHeader {
+    /** How a server begins its refusal of a call for a shard that it lacks. */
+    public static final String NOT_HELD = "the member does not hold shard ";
+
+    private static final Metadata.Key<String> KEY = Metadata.Key.of("blockdb-shard", Metadata.ASCII_STRING_MARSHALLER);
+
+    private ShardHeader() {}
+
+    static void name(Metadata headers, int shard) {
+        if (shard > 0) {
+            headers.put(KEY, Integer.toString(shard));
+        }
+    }
+
+    static int of(Metadata headers) {
+        return Integer.parseInt(Objects.requireNonNullElse(headers.get(KEY), "0"));
+    }
+
+    /** One service for all shards. The map may change, and must have shard 0. */
+    public static ServerServiceDefinition dispatching(Map<Integer, ServerServiceDefinition> services) {
+        ServerServiceDefinition.Builder all = ServerServiceDefinition.builder(Rpc.MEMBER);
+        Objects.requireNonNull(services.get(0))
+                .getMethods()
+                .forEach(method -> add(all, method.getMethodDescriptor(), services));
+        return all.build();
+    }
+
+    private static <Q, A> void add(
+            ServerServiceDefinition.Builder all,
+            MethodDescriptor<Q, A> method,
+            Map<Integer, ServerServiceDefinition> services) {
+        all.addMethod(method, (call, headers) -> {
+            int shard = of(headers);
+            ServerServiceDefinition service = services.get(shard);
+            if (service == null) {
+                refuse(call, shard);
+                return new ServerCall.Listener<>() {};
+            }
+            @SuppressWarnings("unchecked") // All services have the same methods.
+            ServerCallHandler<Q, A> handler = (ServerCallHandler<Q, A>)
+                    service.getMethod(method.getFullMethodName()).getServerCallHandler();
+            return new SimpleForwardingServerCallListener<Q>(handler.startCall(call, headers)) {
+                private boolean refused;
+
+                /** A line may stay open for longer than the replica. */
+                @Override
+                public void onMessage(Q message) {
+                    if (service.equals(services.get(shard)) || method.getType().clientSendsOneMessage()) {
+                        super.onMessage(message);
+                    } else if (!refused) {
+                        refused = true;
+                        refuse(call, shard);
+                    }
+                }
+            };
+        });
+    }
+
+    private static void refuse(ServerCall<?, ?> call, int shard) {
+        call.close(Status.ABORTED.withDescription(NOT_HELD + shard), new Metadata());
+    }
+}

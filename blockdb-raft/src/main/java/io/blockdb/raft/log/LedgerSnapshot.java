@@ -1,0 +1,23 @@
+package io.blockdb.raft.log;
+
+import java.util.List;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.statemachine.SnapshotInfo;
+
+/**
+ * An {@link AppliedPoint} as Ratis sees it. It has no files, because the ledger holds the state.
+ *
+ * @param termIndex the last entry that was applied
+ */
+public record LedgerSnapshot(TermIndex termIndex) implements SnapshotInfo {
+    @Override
+    public TermIndex getTermIndex() {
+        return termIndex;
+    }
+
+    @Override
+    public List<FileInfo> getFiles() {
+        return List.of();
+    }
+}

@@ -1,0 +1,95 @@
+package io.blockdb.raft.log;
+
+import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache;
+import org.apache.ratis.util.AutoCloseableLock;
+import org.apache.ratis.util.AwaitToRun;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file of the Raft log that is being written. Ratis deletes only closed files, and closes one only when it is full or another
+ * term begins. It has no public call for that, so {@link #close} makes the calls with which Ratis closes a full file.
+ */
+public final class OpenLogFile {
+    /** The private members of Ratis that are needed. */
+    private static final class Members {
+        private static final Method CACHE = method(SegmentedRaftLog.class, "getRaftLogCache");
+        private static final Method SEGMENT = method(SegmentedRaftLogCache.class, "getOpenSegment");
+        private static final Method ROLL = method(SegmentedRaftLogCache.class, "rollOpenSegment", boolean.class);
+        private static final Method HAS_ENTRIES = method(LogSegment.class, "hasEntries");
+        private static final Method START = method(LogSegment.class, "getStartIndex");
+        private static final Field WRITER = field("fileLogWorker");
+        private static final Field EVICTION = field("cacheEviction");
+        private static final Method ROLL_FILE = method(WRITER.getType(), "rollLogSegment", LogSegment.class);
+    }
+
+    private OpenLogFile() {}
+
+    /** Fails at the start, and not at the first erasure, if another version of Ratis lacks what this class calls. */
+    public static void requireSupported() throws IOException {
+        try {
+            MethodHandles.lookup().ensureInitialized(Members.class);
+        } catch (IllegalAccessException | LinkageError e) {
+            throw new IOException(
+                    "this version of Ratis closes its log files in another way, so erased values would stay in them."
+                            + " Use the version that BlockDB was built with",
+                    e);
+        }
+    }
+
+    private static Method method(Class<?> type, String name, Class<?>... parameters) {
+        try {
+            Method method = type.getDeclaredMethod(name, parameters);
+            method.setAccessible(true);
+            return method;
+        } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static Field field(String name) {
+        try {
+            Field field = SegmentedRaftLog.class.getDeclaredField(name);
+            field.setAccessible(true);
+            return field;
+        } catch (NoSuchFieldException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /**
+     * Ends the thread that evicts entries from the cache of a log that is about to be closed. Ratis would wait for that
+     * thread while it holds the lock that the thread waits for.
+     */
+    public static void prepareClosing(RaftLog log) {
+        try {
+            ((AwaitToRun) Members.EVICTION.get(log)).close();
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Closes the file and begins the next one, if it has an entry at or before an index. */
+    public static void close(RaftLog log, long index) throws IOException {
+        SegmentedRaftLog files = (SegmentedRaftLog) log;
+        AutoCloseableLock lock = files.writeLock();
+        try (lock) {
+            Object cache = Members.CACHE.invoke(files);
+            @Nullable Object segment = Members.SEGMENT.invoke(cache);
+            if (segment != null
+                    && (boolean) Members.HAS_ENTRIES.invoke(segment)
+                    && (long) Members.START.invoke(segment) <= index) {
+                Members.ROLL.invoke(cache, true);
+                Members.ROLL_FILE.invoke(Members.WRITER.get(files), segment);
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new IOException("the Raft log cannot begin another file: " + e, e);
+        }
+    }
+}

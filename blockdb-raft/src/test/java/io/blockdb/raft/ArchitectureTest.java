@@ -1,0 +1,79 @@
+package io.blockdb.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks this module's part of the rules in ARCHITECTURE.md: who may use whom, and the sizes of packages and files. */
+class ArchitectureTest {
+    private static final Path ROOT = Path.of("src/main/java/io/blockdb");
+
+    /** What each package may use of this module and of Ratis. */
+    private static final Map<String, Set<String>> MAY_USE = Map.of(
+            "raft.calls", Set.of("ratis"),
+            "raft.log", Set.of("ratis"),
+            "raft.placement", Set.of("ratis", "raft.calls"),
+            "raft", Set.of("ratis", "raft.calls", "raft.log", "raft.placement"),
+            "shards", Set.of("raft", "raft.calls", "raft.placement"));
+
+    private static final Pattern USE =
+            Pattern.compile("io\\.blockdb\\.((?:raft|shards)(?:\\.[a-z]+)*)\\.[A-Z*]|org\\.apache\\.ratis\\.");
+
+    private static List<Path> classes() throws IOException {
+        try (Stream<Path> files = Files.walk(ROOT)) {
+            return files.filter(file -> file.toString().endsWith(".java") && !file.endsWith("package-info.java"))
+                    .toList();
+        }
+    }
+
+    private static String packageOf(Path file) {
+        return ROOT.relativize(file.getParent()).toString().replaceAll("[/\\\\]", ".");
+    }
+
+    @Test
+    void everyPackageHasAPlaceAndAtMost55Classes() throws IOException {
+        Map<String, Long> sizes =
+                classes().stream().collect(Collectors.groupingBy(ArchitectureTest::packageOf, Collectors.counting()));
+        assertEquals(MAY_USE.keySet(), sizes.keySet());
+        sizes.values().removeIf(size -> size <= 55);
+        assertEquals(Map.of(), sizes, "packages of more than 55 classes");
+    }
+
+    @Test
+    void packagesUseOnlyWhatStandsBelowThem() throws IOException {
+        List<String> forbidden = new ArrayList<>();
+        for (Path file : classes()) {
+            String own = packageOf(file);
+            for (Matcher use = USE.matcher(Files.readString(file)); use.find(); ) {
+                String used = use.group(1) == null ? "ratis" : use.group(1);
+                if (!used.equals(own) && !MAY_USE.getOrDefault(own, Set.of()).contains(used)) {
+                    forbidden.add(file + " uses " + used);
+                }
+            }
+        }
+        assertEquals(List.of(), forbidden);
+    }
+
+    @Test
+    void filesAreShort() throws IOException {
+        List<String> tooLong = new ArrayList<>();
+        for (Path file : classes()) {
+            int lines = Files.readAllLines(file).size();
+            if (lines > 600) {
+                tooLong.add(file + ": " + lines);
+            }
+        }
+        assertEquals(List.of(), tooLong, "files of more than 600 lines");
+    }
+}

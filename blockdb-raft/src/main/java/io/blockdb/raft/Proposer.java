@@ -10,6 +10,10 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Replication;
 import io.blockdb.raft.MemberService.Submitted;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.ProposalCodec;
+import io.blockdb.raft.log.ProposalHead;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +50,7 @@ final class Proposer implements Replication {
     private final Group group;
     private final Channels channels;
     private final Submitter submitter;
+    private final RulesGate gate;
     private final Agreement agreement;
     private final Executor workers;
     private final long process = ThreadLocalRandom.current().nextLong();
@@ -90,10 +95,17 @@ final class Proposer implements Replication {
         Submitted submit(byte[] proposal);
     }
 
-    Proposer(Group group, Channels channels, Submitter submitter, Agreement agreement, Executor workers) {
+    Proposer(
+            Group group,
+            Channels channels,
+            Submitter submitter,
+            RulesGate gate,
+            Agreement agreement,
+            Executor workers) {
         this.group = group;
         this.channels = channels;
         this.submitter = submitter;
+        this.gate = gate;
         this.agreement = agreement;
         this.workers = workers;
     }
@@ -107,8 +119,14 @@ final class Proposer implements Replication {
 
     @Override
     public CompletableFuture<List<Outcome>> replicate(List<Batch> batches) {
+        List<Batch> understood;
+        try {
+            understood = gate.pass(batches);
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+        }
         room.acquireUninterruptibly();
-        return propose(batches)
+        return propose(understood)
                 .whenComplete((applied, failure) -> room.release())
                 .thenApply(Applied::outcomes);
     }
@@ -297,6 +315,6 @@ final class Proposer implements Replication {
 
     @Override
     public Set<String> otherNodes() {
-        return group.others().stream().map(peer -> Group.nodeId(peer.getId())).collect(Collectors.toSet());
+        return group.others().stream().map(peer -> Voter.nameOf(peer.getId())).collect(Collectors.toSet());
     }
 }

@@ -1,6 +1,17 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.BlockDb;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.Identity;
+import io.blockdb.raft.calls.MemberCredentials;
+import io.blockdb.raft.calls.MemberTls;
+import io.blockdb.raft.calls.RaftPort;
+import io.blockdb.raft.calls.ShardHeader;
+import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.log.GroupIds;
+import io.blockdb.raft.log.LogCopies;
+import io.blockdb.raft.log.LogFiles;
+import io.blockdb.raft.log.OpenLogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -36,6 +47,7 @@ final class RaftHost {
     final MemberConfig config;
     final ShardSettings settings;
     final Channels channels;
+    final Releases releases;
     final CommitPushRpc.Demands demands = new CommitPushRpc.Demands();
 
     /** {@code raft/} in the data directory. */
@@ -51,7 +63,7 @@ final class RaftHost {
     private volatile boolean closing;
 
     RaftHost(MemberConfig config, ShardSettings settings) throws IOException {
-        RaftPort.check(config);
+        RaftPort.check(config.host(), config.raftPort(), config.credentials() != null || config.open());
         OpenLogFile.requireSupported();
         ExitUtils.disableSystemExit();
         this.config = config;
@@ -61,6 +73,7 @@ final class RaftHost {
         this.channels = new Channels(tls, this::identity);
         this.directory = config.directory().resolve("raft");
         this.groups = directory.resolve("groups");
+        this.releases = new Releases(directory);
     }
 
     /** Where a replica keeps its own files of Raft. */
@@ -88,7 +101,7 @@ final class RaftHost {
     }
 
     private boolean isAway(RaftGroupId id) {
-        RaftMember member = members.get(Group.shardOf(id));
+        RaftMember member = members.get(GroupIds.shardOf(id));
         return member != null && member.group().isAway();
     }
 
@@ -111,8 +124,9 @@ final class RaftHost {
         return supersededBy.get();
     }
 
-    /** Stops all replicas for good if a server knows of a newer generation of this cluster. */
+    /** Notes the release of a server. Stops all replicas for good if it knows of a newer generation of this cluster. */
     void met(MemberInfo server) {
+        releases.met(server);
         RaftMember first = members.get(0);
         RaftGroupId own = first == null ? null : first.group().id();
         long newest = Math.max(Generation.of(server.group()), server.details().supersededBy());
@@ -132,6 +146,11 @@ final class RaftHost {
         for (RaftMember member : members.values()) {
             member.halt(reason);
         }
+    }
+
+    /** Whether all members of the cluster are upgraded, as {@link RulesGate#isOpen}. */
+    boolean isUpgraded() {
+        return Objects.requireNonNull(members.get(0)).gate().isOpen();
     }
 
     /** The replica of a shard, or null. */
@@ -200,8 +219,8 @@ final class RaftHost {
                 .setParameters(parameters)
                 .setOption(StartupOption.RECOVER)
                 .setStateMachineRegistry(id -> Objects.requireNonNull(
-                                members.get(Group.shardOf(id)),
-                                "the ledger of shard " + Group.shardOf(id) + " is missing")
+                                members.get(GroupIds.shardOf(id)),
+                                "the ledger of shard " + GroupIds.shardOf(id) + " is missing")
                         .newStateMachine())
                 .build();
         server = built;

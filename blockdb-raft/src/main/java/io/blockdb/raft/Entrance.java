@@ -349,13 +349,21 @@ final class Entrance {
             throw new IOException("waiting for " + member.nodeId() + " to form the cluster");
         }
         replica.copied(member);
+        enter(id, point);
+        askToBeAdded(leader);
+    }
+
+    /** Never runs during {@link #leave}, which deletes the log, or after {@link #stop}. */
+    private synchronized void enter(RaftGroupId id, AppliedPoint point) throws IOException {
+        if (stopped) {
+            throw new IOException(stopReason);
+        }
         point.write(directory, id);
         host.deleteLog(shard);
         Files.deleteIfExists(forming);
         Files.deleteIfExists(directory.resolve(Refill.MARK));
         DurableFile.replace(entering, new byte[0]);
         group.enter(RaftGroup.valueOf(id));
-        askToBeAdded(leader);
     }
 
     /**
@@ -376,7 +384,7 @@ final class Entrance {
                 Files.deleteIfExists(entering);
                 return;
             } catch (IOException e) {
-                if (stopped || i >= REQUESTS_MAX) {
+                if (stopped || group.id() == null || i >= REQUESTS_MAX) {
                     throw e;
                 }
                 waitingFor = "waiting to be added to the cluster: " + e.getMessage();
@@ -441,6 +449,12 @@ final class Entrance {
                 LOG.debug("it is not certain yet that {} was removed", config.nodeId(), e);
             }
         }
+    }
+
+    /** The leader says that it has removed this member. An earlier invitation must not bring it back. */
+    void dismiss() throws IOException {
+        invitation = null;
+        leave();
     }
 
     /** Leaves the group, because the cluster has removed this member. The database stays. */

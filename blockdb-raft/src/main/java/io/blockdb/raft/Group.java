@@ -297,8 +297,11 @@ final class Group {
         }
     }
 
-    /** Takes part in a group, whose leader adds this process afterwards. */
-    void enter(RaftGroup group) throws IOException {
+    /**
+     * Takes part in a group, whose leader adds this process afterwards. {@link #suspend} waits meanwhile, because Ratis
+     * cannot end a part that is still starting.
+     */
+    synchronized void enter(RaftGroup group) throws IOException {
         entering = true;
         try {
             check(server().groupManagement(GroupManagementRequest.newAdd(

@@ -229,6 +229,10 @@ final class LocalReplicas implements Holder, RaftMember.Founder {
     @Override
     public synchronized void adopt(int shard, String leaderAddress) throws IOException {
         requireRunning();
+        if (isLeaving(shard)) {
+            // The old replica would join again, and be deleted as a voter.
+            throw new NotServedException(host.config.nodeId() + " is still deleting its replica of shard " + shard);
+        }
         if (host.member(shard) == null) {
             // A member without its votes must be removed before it joins under the same id.
             MemberInfo leader =

@@ -98,7 +98,7 @@ final class MemberAnswers implements MemberService.Handler {
 
     @Override
     public void dismiss() throws IOException {
-        member.entrance().leave();
+        member.entrance().dismiss();
     }
 
     @Override

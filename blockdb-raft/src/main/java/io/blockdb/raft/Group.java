@@ -131,12 +131,14 @@ final class Group {
         return null;
     }
 
-    /** This process's part of the group, or null. */
+    /** This process's part of the group; null if it has none, or while Ratis opens its log. */
     RaftServer.@Nullable Division division() {
         RaftGroupId id = runningId();
         try {
-            return id == null ? null : server().getDivision(id);
-        } catch (IOException leaving) {
+            RaftServer.Division division = id == null ? null : server().getDivision(id);
+            // Ratis lists a part before it has started, and throws until that part has its log.
+            return division == null || division.getRaftLog() == null ? null : division;
+        } catch (IOException | IllegalStateException leavingOrStarting) {
             return null;
         }
     }

@@ -1,6 +1,8 @@
 package io.blockdb.raft;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import java.io.IOException;
@@ -14,10 +16,13 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+/** A member whose part of a group Ratis is still starting. */
 @Timeout(120)
 final class GroupTest {
     /** Holds up the start of its part of a group. */
@@ -33,32 +38,54 @@ final class GroupTest {
         }
     }
 
-    @Test
-    void aMemberLeavesAGroupThatItIsStillEntering(@TempDir Path root) throws Exception {
-        SlowStart start = new SlowStart();
-        try (Members members = new Members(root, "a");
-                RaftServer server = RaftServer.newBuilder()
-                        .setServerId(RaftPeerId.valueOf("a~1"))
-                        .setProperties(RaftSettings.of(members.config("a", List.of(), false), root))
-                        .setStateMachine(start)
-                        .build()) {
-            server.start();
-            Group group = new Group(0);
-            group.use(server);
-            FutureTask<Boolean> entering = task(() -> group.enter(RaftGroup.valueOf(RaftGroupId.randomId())));
-            FutureTask<Boolean> leaving = task(group::leave);
-            new Thread(entering).start();
-            start.begun.join();
-            Thread leaver = new Thread(leaving);
-            leaver.start();
-            Members.await("leaving waits or ends", () -> leaving.isDone() || leaver.getState() == Thread.State.BLOCKED);
-            start.mayEnd.complete(true);
+    private final SlowStart start = new SlowStart();
+    private final Group group = new Group(0);
+    private final RaftGroupId id = RaftGroupId.randomId();
+    private final FutureTask<Boolean> entering = task(() -> group.enter(RaftGroup.valueOf(id)));
 
-            entering.get();
-            leaving.get();
-            assertNull(group.id());
-            assertFalse(group.isAway());
-        }
+    private RaftServer server;
+
+    @BeforeEach
+    void beginToEnter(@TempDir Path root) throws IOException {
+        server = RaftServer.newBuilder()
+                .setServerId(RaftPeerId.valueOf("a~1"))
+                .setProperties(RaftSettings.of(new Members(root, "a").config("a", List.of(), false), root))
+                .setStateMachine(start)
+                .build();
+        server.start();
+        group.use(server);
+        new Thread(entering).start();
+        start.begun.join();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        start.mayEnd.complete(true);
+        entering.get();
+        server.close();
+    }
+
+    @Test
+    void aMemberLeavesAGroupThatItIsStillEntering() throws Exception {
+        FutureTask<Boolean> leaving = task(group::leave);
+        Thread leaver = new Thread(leaving);
+        leaver.start();
+        Members.await("leaving waits or ends", () -> leaving.isDone() || leaver.getState() == Thread.State.BLOCKED);
+        start.mayEnd.complete(true);
+
+        leaving.get();
+        assertNull(group.id());
+        assertFalse(group.isAway());
+    }
+
+    @Test
+    void nobodyGetsAPartOfAGroupBeforeItHasItsLog() throws Exception {
+        assertEquals(id, group.id());
+        assertNull(group.division());
+
+        start.mayEnd.complete(true);
+        entering.get();
+        assertNotNull(group.division());
     }
 
     private static FutureTask<Boolean> task(Group.Work work) {

@@ -105,12 +105,14 @@ final class Group {
         return null;
     }
 
-    /** This process's part of the group, or null. */
+    /** This process's part of the group; null if it has none, or while Ratis opens its log. */
     RaftServer.@Nullable Division division() {
         RaftGroupId id = runningId();
         try {
-            return id == null ? null : server().getDivision(id);
-        } catch (IOException leaving) {
+            RaftServer.Division division = id == null ? null : server().getDivision(id);
+            // Ratis lists a part before it has started, and throws until that part has its log.
+            return division == null || division.getRaftLog() == null ? null : division;
+        } catch (IOException | IllegalStateException leavingOrStarting) {
             return null;
         }
     }
@@ -277,8 +279,11 @@ final class Group {
         }
     }
 
-    /** Takes part in a group, whose leader adds this process afterwards. */
-    void enter(RaftGroup group) throws IOException {
+    /**
+     * Takes part in a group, whose leader adds this process afterwards. {@link #suspend} waits meanwhile, because Ratis
+     * cannot end a part that is still starting.
+     */
+    synchronized void enter(RaftGroup group) throws IOException {
         entering = true;
         try {
             check(server().groupManagement(GroupManagementRequest.newAdd(

@@ -1,9 +1,11 @@
 package io.blockdb.db;
 
+import io.blockdb.db.find.Claims;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -97,6 +99,9 @@ final class CommitPipeline {
         final long handedIn;
         /** Runs the taker. */
         final @Nullable Executor answers;
+
+        /** Its claims in unique indexes. Set before it joins the queue. */
+        int claims;
 
         /** Whether a leader has taken the batch from the queue to replicate it. */
         private volatile boolean taken;
@@ -223,6 +228,7 @@ final class CommitPipeline {
     }
 
     private void join(Waiting waiting) {
+        waiting.claims = Objects.requireNonNull(engine.fieldIndexes()).claims(waiting.batch.operations());
         room.acquireUninterruptibly(waiting.room());
         queue.add(waiting);
     }
@@ -315,10 +321,13 @@ final class CommitPipeline {
         List<Waiting> group = new ArrayList<>();
         long entries = 0;
         long bytes = 0;
+        long claims = 0;
         for (Waiting next; (next = queue.peek()) != null; ) {
             entries += next.batch.blockEntries();
             bytes += next.batch.blockBytes();
-            if (!group.isEmpty() && (entries > groupEntriesMax || bytes > GROUP_BYTES_MAX)) {
+            claims += next.claims;
+            if (!group.isEmpty()
+                    && (entries > groupEntriesMax || bytes > GROUP_BYTES_MAX || claims > Claims.BATCH_MAX)) {
                 break;
             }
             next.taken = true;

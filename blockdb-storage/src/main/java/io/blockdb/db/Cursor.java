@@ -3,6 +3,7 @@ package io.blockdb.db;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.KeyBytes;
 import io.blockdb.base.TableName;
+import io.blockdb.db.index.DeadRun;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.ledger.ValuePlace;
@@ -10,6 +11,7 @@ import io.blockdb.memtable.Memtable;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,7 @@ public final class Cursor implements Closeable {
     private final Memtable newestCovered;
     private final TableName table;
     private final KeyRange range;
+    private final IntConsumer work;
     private boolean started;
     private boolean closed;
 
@@ -49,14 +52,25 @@ public final class Cursor implements Closeable {
     /** The skipped keys. Most cursors meet none. */
     private @Nullable DeadRun run;
 
-    /** @param newestCovered the newest memtable that {@code entries} covers, or an older one */
-    Cursor(View view, Index index, Memtable newestCovered, EntryCursor entries, TableName table, KeyRange range) {
+    /**
+     * @param newestCovered the newest memtable that {@code entries} covers, or an older one
+     * @param work is told about each key on the way forward; an exception that it throws ends the move
+     */
+    Cursor(
+            View view,
+            Index index,
+            Memtable newestCovered,
+            EntryCursor entries,
+            TableName table,
+            KeyRange range,
+            IntConsumer work) {
         this.view = view;
         this.entries = entries;
         this.index = index;
         this.newestCovered = newestCovered;
         this.table = table;
         this.range = range;
+        this.work = work;
     }
 
     /** Whether the cursor is at a key. */
@@ -165,6 +179,7 @@ public final class Cursor implements Closeable {
         boolean there = atEntry;
         try {
             while (there && range.endsBehind(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
+                work.accept(1);
                 byte[] candidate = currentKey();
                 boolean changedLater = entries.sequence() >= view.entries();
                 if (changedLater) {
@@ -182,7 +197,7 @@ public final class Cursor implements Closeable {
                     return take(candidate, entries.sequence(), found);
                 }
                 DeadRun passed = run(true);
-                byte[] bound = changedLater ? null : passed.add(candidate, entries.sequence(), found);
+                byte[] bound = changedLater ? null : passed.add(candidate, entries.sequence(), found.expiredAt());
                 there = bound == null ? pass(candidate) : passed.seek(entries, bound);
             }
             endRun(there ? currentKey() : null);
@@ -222,7 +237,7 @@ public final class Cursor implements Closeable {
                     return take(candidate, shown.sequence(), found);
                 }
                 DeadRun passed = run(false);
-                byte[] bound = shown.changedLater() ? null : passed.add(candidate, shown.sequence(), found);
+                byte[] bound = shown.changedLater() ? null : passed.add(candidate, shown.sequence(), found.expiredAt());
                 there = bound == null ? there : passed.seek(entries, bound);
             }
             endRun(null);
@@ -281,7 +296,7 @@ public final class Cursor implements Closeable {
     private DeadRun run(boolean forward) {
         DeadRun current = run;
         if (current == null || current.isForward() != forward) {
-            current = new DeadRun(index, newestCovered, view, table, forward);
+            current = new DeadRun(index, newestCovered, view.entries(), view.timeMicros(), table, forward);
             run = current;
         }
         return current;
@@ -359,6 +374,11 @@ public final class Cursor implements Closeable {
     /** The key's newest revision. Requires {@link #valid}. */
     public Revision revision() throws IOException {
         return view.revision(table, key(), sequence, current());
+    }
+
+    /** The length of the value, which is not read for this. Requires {@link #valid}. */
+    int valueLength() {
+        return current().valueLength();
     }
 
     private IndexValue current() {

@@ -1,8 +1,8 @@
 package io.blockdb.db;
 
-import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
+import io.blockdb.db.find.Claims;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.SortField;
 import io.blockdb.db.index.FieldIndex;
@@ -11,7 +11,6 @@ import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.rules.UniqueIndexes;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
@@ -28,9 +27,6 @@ final class DeclaredIndex {
     private final Lock adding;
     private volatile boolean complete;
     private volatile boolean closed;
-
-    /** Whether the index has entries that every search must read; null if nobody has looked yet. */
-    private final AtomicReference<@Nullable Boolean> odd = new AtomicReference<>();
 
     /**
      * @param sequence of the entry that declares it
@@ -62,7 +58,7 @@ final class DeclaredIndex {
 
     /** Makes the keys of this index, for one thread. */
     IndexKeys keys() {
-        return new IndexKeys(fields, entry.unique());
+        return new IndexKeys(fields, entry.unique(), done -> {});
     }
 
     /** Held while entries are added. A unique index has its own lock, because writes wait for it. The others share one. */
@@ -87,31 +83,26 @@ final class DeclaredIndex {
         complete = true;
     }
 
-    /** Called before the index gets an entry that every search must read. */
-    void addsOdd() {
-        odd.set(true);
-    }
-
-    /** Whether the index may have entries that every search must read. */
-    boolean mayHaveOdd() throws IOException {
-        Boolean known = odd.get();
-        if (known == null) {
-            try (EntryCursor cursor = index.cursor()) {
-                boolean there = cursor.first() && IndexKeys.isOdd(cursor.keyArray()[cursor.keyOffset()]);
-                // Somebody else may have added one meanwhile.
-                known = there || !odd.compareAndSet(null, false);
-            }
-        }
-        return known;
-    }
-
     /** Removes what the index has of a value that is being erased. */
     void erase(byte[] key, long erased, byte[] value) throws IOException {
-        List<byte[]> keys =
-                keys().of(key, erased, value).stream().map(IndexKeys.Pair::key).toList();
-        if (!keys.isEmpty()) {
-            index.erase(erased, keys);
+        List<IndexKeys.Pair> pairs = keys().of(key, erased, value);
+        if (!pairs.isEmpty()) {
+            index.erase(erased, pairs);
         }
+    }
+
+    /** How many claims some writes have in this index. Stops counting at {@code most}. */
+    int claims(List<Operation> operations, int most) {
+        Claims claims = null;
+        int count = 0;
+        for (int i = 0; i < operations.size() && count < most; i++) {
+            if (operations.get(i) instanceof Operation.Put put && put.table().equals(table())) {
+                claims = claims == null ? new Claims(fields) : claims;
+                List<byte[]> found = claims.of(put.value());
+                count += found == null ? 0 : found.size();
+            }
+        }
+        return count;
     }
 
     /** As {@link UniqueIndexes#newest}. Throws if the index is closed. */

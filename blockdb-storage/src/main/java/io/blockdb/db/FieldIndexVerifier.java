@@ -114,7 +114,7 @@ final class FieldIndexVerifier {
     }
 
     private @Nullable Failure check(DeclaredIndex index, long entries) throws IOException {
-        if (index.isUnique() && !indexes.addAll(index, entries)) {
+        if (index.isUnique() && !indexes.addAll(index, entries, FieldIndexes.PATIENT)) {
             notes.add("Unique index " + named(index)
                     + " is too far behind the ledger, so not all values were checked; verify again when it is built.");
         }

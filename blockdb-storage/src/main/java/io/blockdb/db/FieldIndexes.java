@@ -4,10 +4,13 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.find.Claims;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.FieldIndex;
+import io.blockdb.db.index.FieldMemory;
+import io.blockdb.db.index.FieldStep;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.ledger.Ledger;
@@ -21,12 +24,13 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,8 +46,8 @@ import org.slf4j.LoggerFactory;
 final class FieldIndexes implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndexes.class);
 
-    /** An index gets no memtable larger than this. */
-    private static final long MEMTABLE_MAX = 16 << 20;
+    /** For those who add entries, however long it takes. */
+    static final IntConsumer PATIENT = done -> {};
 
     /** The background thread starts when an index lacks more entries than this. */
     private static final long BEHIND_MAX = 1000;
@@ -51,20 +55,16 @@ final class FieldIndexes implements AutoCloseable {
     /** The most entries that a search adds to an index. If the index lacks more, the search reads the table instead. */
     private static final long ADDED_BY_SEARCH_MAX = 200_000;
 
-    /** If more entries are missing, they go into files at once, past the memtable. */
+    /** If a reader lacks more entries, it first looks for newer files of the writer. */
     private static final long MANY_MIN = 50_000;
 
-    /** How many go into one file. */
-    private static final long MANY_MAX = 150_000;
+    /** Indexes that lack no more bytes of the ledger than this share the reading. */
+    private static final long SHARED_BYTES_MAX = 512 << 10;
 
-    /** How many files are written before others get their turn. */
-    private static final int FILES_OF_STEP = 3;
-
-    /** With fewer entries in memory, a close flushes nothing, and the next open reads them again. */
+    /** With fewer entries and bytes in memory, a close flushes nothing, and the next open reads them again. */
     private static final long FLUSHED_AT_CLOSE_MIN = 10_000;
 
-    /** With more full memtables, whoever adds entries flushes first. */
-    private static final int FULL_MEMTABLES_MAX = 1;
+    private static final long FLUSHED_AT_CLOSE_BYTES_MIN = 1 << 20;
 
     private static final long PAUSE_AFTER_FAILURE_NANOS = 1_000_000_000;
 
@@ -94,7 +94,7 @@ final class FieldIndexes implements AutoCloseable {
     FieldIndexes(DataDirectory directory, Options options, Engine engine) {
         this.engine = engine;
         this.data = directory;
-        this.options = options.withMemtableSizeLimit(Math.min(MEMTABLE_MAX, options.memtableSizeLimit()));
+        this.options = options;
         this.directory = directory.index();
         thread.setDaemon(true);
         if (!options.readOnly()) {
@@ -117,7 +117,14 @@ final class FieldIndexes implements AutoCloseable {
             behind |= entries - each.index().reached().entries() > BEHIND_MAX
                     || each.index().fullMemtables() > 0;
         }
-        if (behind && !closed) {
+        if (behind) {
+            wake();
+        }
+    }
+
+    /** Lets the background thread add what the indexes lack. */
+    void wake() {
+        if (!closed && !options.readOnly()) {
             if (started.compareAndSet(false, true)) {
                 thread.start();
             }
@@ -130,8 +137,9 @@ final class FieldIndexes implements AutoCloseable {
         while (!closed) {
             try {
                 boolean more = false;
+                long entries = engine.published().entries();
                 for (DeclaredIndex each : current().values()) {
-                    more |= add(each, engine.published().entries());
+                    more |= add(each, entries, PATIENT);
                     more |= maintain(each);
                 }
                 failures = 0;
@@ -256,15 +264,12 @@ final class FieldIndexes implements AutoCloseable {
                 options.environment().fileSystem(),
                 directory.resolve(Long.toString(sequence)),
                 options,
-                engine.index().pages().forAnotherDatabase(),
+                engine.index(),
                 ledger,
                 options.readOnly() && data.writer() != null);
         if (entry.unique() && index.reached().isGenesis()) {
             // The table had no entries before the declaration.
-            index.add(
-                    List.of(),
-                    false,
-                    ledger.pointAt(ledger.bodyOfSequence(sequence).header().height()));
+            index.reach(ledger.pointAt(ledger.bodyOfSequence(sequence).header().height()));
         }
         return new DeclaredIndex(entry, sequence, index, entry.unique() ? new ReentrantLock(true) : adding);
     }
@@ -308,93 +313,112 @@ final class FieldIndexes implements AutoCloseable {
         return writes.system(List.of(create), author);
     }
 
+    /** How many claims in unique indexes some writes have. Stops counting at {@link Claims#BATCH_MAX}. */
+    int claims(List<Operation> operations) {
+        if (engine.level() < IndexesTable.UNIQUE_LEVEL) {
+            return 0;
+        }
+        int count = 0;
+        try {
+            for (DeclaredIndex each : current().values()) {
+                count += each.isUnique() ? each.claims(operations, Claims.BATCH_MAX - count) : 0;
+            }
+        } catch (IOException e) {
+            return Claims.BATCH_MAX; // Only a write that needs the index may fail.
+        }
+        return count;
+    }
+
     // ---- Following the ledger
 
-    /** Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, or is closed. */
-    boolean add(DeclaredIndex behind, long entries) throws IOException {
+    /**
+     * Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, if it is closed, or if a
+     * reader has no more memory.
+     *
+     * @param work as for a {@link FieldStep}
+     */
+    boolean add(DeclaredIndex behind, long entries, IntConsumer work) throws IOException {
         if (behind.index().reached().entries() >= entries) {
             return false;
         }
         Lock lock = behind.adding();
-        lock.lock();
+        FieldMemory.lock(lock, work);
         try {
             LedgerPoint from = behind.index().reached();
             if (closed || behind.isClosed() || from.entries() >= entries) {
                 return false;
             }
-            // Indexes that have come equally far share the reading.
-            List<DeclaredIndex> group = new ArrayList<>(List.of(behind));
-            for (DeclaredIndex each : declared.values()) {
-                if (each.sequence() != behind.sequence()
-                        && each.adding().equals(lock)
-                        && !each.isClosed()
-                        && each.index().reached().blocks() == from.blocks()) {
-                    group.add(each);
+            try (LedgerCursor cursor = engine.ledger().blocksFrom(from, engine.erasedValues())) {
+                List<LedgerBlock> blocks =
+                        read(entries - from.entries() <= BEHIND_MAX ? cursor.fewBlocks() : cursor, entries);
+                boolean all = cursor.point().entries() >= entries;
+                boolean added = step(behind, blocks, cursor, entries, work);
+                for (DeclaredIndex each : declared.values()) {
+                    if (all
+                            && each.sequence() != behind.sequence()
+                            && each.adding().equals(lock)
+                            && !each.isClosed()
+                            && each.index().reached().blocks() == from.blocks()) {
+                        boolean unused = step(each, blocks, cursor, entries, work);
+                    }
                 }
+                return added;
             }
-            add(group, from, entries);
-            return true;
         } finally {
             lock.unlock();
         }
     }
 
-    private void add(List<DeclaredIndex> group, LedgerPoint from, long entries) throws IOException {
-        for (DeclaredIndex each : group) {
-            while (each.index().fullMemtables() > FULL_MEMTABLES_MAX
-                    && each.index().maintain()) {
-                // Otherwise the memtables would take ever more memory.
-            }
+    /** The next blocks with the first entries, as many as indexes may share. */
+    private static List<LedgerBlock> read(LedgerCursor cursor, long entries) throws IOException {
+        List<LedgerBlock> blocks = new ArrayList<>();
+        for (long bytes = 0; bytes < SHARED_BYTES_MAX && cursor.point().entries() < entries; ) {
+            LedgerBlock block = next(cursor);
+            blocks.add(block);
+            bytes += block.frameLength();
         }
-        boolean many = !options.readOnly()
-                && entries - from.entries() > MANY_MIN
-                && group.stream().allMatch(each -> each.index().isFlushed());
-        LedgerPoint end = many ? addFiles(group, from, entries) : addToMemtables(group, from, entries);
-        if (end.entries() >= engine.published().entries() - BEHIND_MAX) {
-            group.forEach(DeclaredIndex::complete);
-        }
+        return blocks;
     }
 
-    private LedgerPoint addToMemtables(List<DeclaredIndex> group, LedgerPoint from, long entries) throws IOException {
-        IndexedPart part = new IndexedPart(group);
-        LedgerCursor blocks = engine.ledger().blocksFrom(from, engine.erasedValues());
-        LedgerPoint end = part.read(entries - from.entries() <= BEHIND_MAX ? blocks.fewBlocks() : blocks, entries);
-        part.add(end, false);
-        return end;
+    private static LedgerBlock next(LedgerCursor cursor) throws IOException {
+        return Objects.requireNonNull(cursor.next(), "the ledger ends before an entry that was applied");
     }
 
-    /** Reads the entries of the next file while the previous one is sorted and written. */
-    private LedgerPoint addFiles(List<DeclaredIndex> group, LedgerPoint from, long entries) throws IOException {
-        long stop = Math.min(entries, from.entries() + FILES_OF_STEP * MANY_MAX);
-        CompletableFuture<Void> writing = CompletableFuture.allOf();
-        LedgerPoint end = from;
-        try {
-            for (int file = 0; file < FILES_OF_STEP && end.entries() < stop && !closed; file++) {
-                IndexedPart part = new IndexedPart(group);
-                do {
-                    end = part.read(engine.ledger().blocksFrom(end, engine.erasedValues()), stop);
-                } while (part.entries() < MANY_MAX && end.entries() < stop && !closed);
-                IndexedPart.join(writing);
-                writing = part.writeAsync(end);
+    /** Adds blocks to an index, and further ones of the cursor until the step is long or has the first entries. */
+    private boolean step(
+            DeclaredIndex index, List<LedgerBlock> blocks, LedgerCursor cursor, long entries, IntConsumer work)
+            throws IOException {
+        try (FieldStep step = new FieldStep(index.index(), index.table(), index.fields(), index.isUnique(), work)) {
+            for (LedgerBlock block : blocks) {
+                if (!step.add(block)) {
+                    return false;
+                }
             }
-        } finally {
-            IndexedPart.join(writing);
+            while (cursor.point().entries() < entries && !step.isLong()) {
+                if (!step.add(next(cursor))) {
+                    return false;
+                }
+            }
+            step.finish(cursor.point());
         }
-        return end;
+        if (index.index().reached().entries() >= engine.published().entries() - BEHIND_MAX) {
+            index.complete();
+        }
+        return true;
     }
 
     /**
      * Adds what an index lacks of the first entries of the ledger. Returns false if that would take too long for a
      * search.
      */
-    private boolean reaches(DeclaredIndex index, long entries) throws IOException {
+    boolean reaches(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
         boolean near = entries - index.index().reached().entries() <= ADDED_BY_SEARCH_MAX;
-        return (near || (index.isComplete() && !options.readOnly())) && addAll(index, entries);
+        return (near || (index.isComplete() && !options.readOnly())) && addAll(index, entries, work);
     }
 
     /** Adds all that an index lacks of the first entries. Returns false if it is closed, or a reader has no more memory. */
-    boolean addAll(DeclaredIndex index, long entries) throws IOException {
-        while (index.index().fullMemtables() < Opener.READ_ONLY_MEMTABLES_MAX && add(index, entries)) {
+    boolean addAll(DeclaredIndex index, long entries, IntConsumer work) throws IOException {
+        while (add(index, entries, work)) {
             // Each step adds a part.
         }
         return index.index().reached().entries() >= entries;
@@ -408,7 +432,7 @@ final class FieldIndexes implements AutoCloseable {
     void build(CopyProgress progress) throws IOException {
         long entries = engine.published().entries();
         for (DeclaredIndex each : current().values()) {
-            while (add(each, entries)) {
+            while (add(each, entries, PATIENT)) {
                 progress.done(Math.min(entries, each.index().reached().entries()), entries);
             }
             each.flush();
@@ -446,7 +470,7 @@ final class FieldIndexes implements AutoCloseable {
     /** An index that can answer a query, and the part of it that has the answer. */
     record Choice(DeclaredIndex index, IndexRange range) {}
 
-    /** The best index for a query, or null if none has all of its entries. */
+    /** The best index for a query, or null if none helps. It may lack entries. */
     @Nullable
     Choice choose(Query query, long entries) throws IOException {
         Choice best = null;
@@ -459,22 +483,19 @@ final class FieldIndexes implements AutoCloseable {
                 }
             }
         }
-        return best != null && reaches(best.index(), entries) ? best : null;
-    }
-
-    /** The declared index with this sequence, with at least the first entries; null if there is none. */
-    @Nullable
-    DeclaredIndex of(long sequence, long entries) throws IOException {
-        DeclaredIndex index = searchable(entries).get(sequence);
-        return index != null && addAll(index, entries) ? index : null;
+        return best;
     }
 
     /** As {@link #current}. A reader first takes newer files of the writer instead of holding much in memory. */
-    private Map<Long, DeclaredIndex> searchable(long entries) throws IOException {
+    Map<Long, DeclaredIndex> searchable(long entries) throws IOException {
         if (options.readOnly()) {
             for (DeclaredIndex each : current().values()) {
                 long missing = entries - each.index().reached().entries();
-                if (missing > (each.index().fullMemtables() > 0 ? 0 : MANY_MIN)
+                if (missing
+                                > (each.index().bytesInMemory() > FLUSHED_AT_CLOSE_BYTES_MIN
+                                                || !each.index().takesMore()
+                                        ? 0
+                                        : MANY_MIN)
                         && each.index().isOvertaken()) {
                     replace(each);
                 }
@@ -488,7 +509,7 @@ final class FieldIndexes implements AutoCloseable {
         long entries = engine.published().entries();
         Map<String, IndexInfo> sorted = new TreeMap<>();
         for (DeclaredIndex each : current().values()) {
-            boolean unused = reaches(each, entries);
+            boolean unused = reaches(each, entries, PATIENT);
             sorted.put(each.table() + "/" + each.name(), each.info(entries));
         }
         return List.copyOf(sorted.values());
@@ -513,7 +534,9 @@ final class FieldIndexes implements AutoCloseable {
         }
         for (DeclaredIndex each : declared.values()) {
             try {
-                if (!engine.hasFailed() && each.index().entriesInMemory() >= FLUSHED_AT_CLOSE_MIN) {
+                if (!engine.hasFailed()
+                        && (each.index().entriesInMemory() >= FLUSHED_AT_CLOSE_MIN
+                                || each.index().bytesInMemory() >= FLUSHED_AT_CLOSE_BYTES_MIN)) {
                     each.flush();
                 }
             } catch (IOException e) {

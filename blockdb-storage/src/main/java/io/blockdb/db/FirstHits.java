@@ -9,7 +9,8 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the first hits of an order, however many are added.
+ * A page of a search: the first hits behind the position of the query, however many are added. With long keys or long
+ * sorted fields it has fewer hits than the query allows, but at least one.
  *
  * <p>Threading: one thread at a time.
  */
@@ -17,53 +18,74 @@ final class FirstHits {
     private static final Comparator<Hit> ORDER = (a, b) -> Arrays.compareUnsigned(a.position(), b.position());
 
     /** The most memory for keys and positions. */
-    private static final long BYTES_MAX = 64 << 20;
+    private static final long BYTES_MAX = 4 << 20;
+
+    /** The most bytes of values that a page keeps, so that they need not be read again. */
+    private static final long KEPT_BYTES_MAX = 1 << 20;
 
     private final int most;
-    private final PriorityQueue<Hit> hits = new PriorityQueue<>(ORDER.reversed());
-    private long bytes;
-    private boolean complete = true;
-
     private final byte @Nullable [] after;
+
+    /** The hits that came in order, or those that did not. One of the two stays empty. */
+    private final List<Hit> inOrder = new ArrayList<>();
+
+    private final PriorityQueue<Hit> lastFirst = new PriorityQueue<>(ORDER.reversed());
+
+    /** The first position that was left out, or null. */
+    private byte @Nullable [] end;
+
+    private long bytes;
+    private long keptBytes;
 
     FirstHits(Query query) {
         this.most = query.limit();
         this.after = query.after();
     }
 
-    /** Adds an entry, unless the query begins behind it. */
-    void add(byte[] key, long sequence, byte[] place) {
-        byte[] position = SearchPosition.ofOrder(SearchPosition.joined(place, key));
-        if (after == null || Arrays.compareUnsigned(position, after) > 0) {
-            add(new Hit(key, sequence, position, null));
+    /** Adds an entry that follows all earlier ones. Returns false if the page has no room for it. */
+    boolean addNext(Revision found, byte[] position) {
+        byte[] value = found.value();
+        keptBytes += value == null ? 0 : value.length;
+        Hit hit = new Hit(found.key(), found.sequence(), position, keptBytes <= KEPT_BYTES_MAX ? found : null);
+        bytes += size(hit);
+        if (isOver(inOrder.size() + 1)) {
+            end = position;
+            return false;
+        }
+        inOrder.add(hit);
+        return true;
+    }
+
+    /** Adds an entry in any order, if it belongs to the page. */
+    void add(Revision found, byte[] position) {
+        if ((after != null && Arrays.compareUnsigned(position, after) <= 0)
+                || (end != null && Arrays.compareUnsigned(position, end) >= 0)) {
+            return;
+        }
+        Hit hit = new Hit(found.key(), found.sequence(), position, null);
+        lastFirst.add(hit);
+        bytes += size(hit);
+        while (isOver(lastFirst.size())) {
+            Hit last = lastFirst.remove();
+            bytes -= size(last);
+            end = last.position();
         }
     }
 
-    private void add(Hit hit) {
-        hits.add(hit);
-        bytes += size(hit);
-        if (hits.size() > most) {
-            bytes -= size(hits.remove());
-            complete = false;
-        }
-        if (bytes > BYTES_MAX) {
-            throw new SearchLimitException("the keys and sorted fields of " + hits.size()
-                    + " entries take more memory than a search may use: ask for fewer entries at a time");
-        }
+    private boolean isOver(int hits) {
+        return hits > most || (hits > 1 && bytes > BYTES_MAX);
     }
 
     private static long size(Hit hit) {
         return hit.key().length + (long) hit.position().length;
     }
 
-    /** Whether no hit was left out. */
-    boolean isComplete() {
-        return complete;
-    }
-
-    List<Hit> inOrder() {
-        List<Hit> sorted = new ArrayList<>(hits);
-        sorted.sort(ORDER);
-        return sorted;
+    /** The page. Nothing is added afterwards. */
+    Hits hits(long examined, @Nullable String index) {
+        if (!lastFirst.isEmpty()) {
+            inOrder.addAll(lastFirst);
+            inOrder.sort(ORDER);
+        }
+        return new Hits(inOrder, inOrder.size(), end == null, examined, index);
     }
 }

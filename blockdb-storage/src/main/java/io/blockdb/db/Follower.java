@@ -182,7 +182,7 @@ final class Follower {
         try (Replay replay =
                 new Replay(ledger.blocksFrom(from), to.blocks() - from.blocks(), Opener.partBytes(options))) {
             for (Replay.Part part; (part = replay.next()) != null; ) {
-                if (into.state().frozen().size() >= Opener.READ_ONLY_MEMTABLES_MAX) {
+                if (into.state().frozen().size() >= Index.READ_ONLY_MEMTABLES_MAX) {
                     throw Opener.behind(directory);
                 }
                 part.insertInto(into);

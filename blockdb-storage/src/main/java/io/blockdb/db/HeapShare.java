@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.index.Index;
 import java.util.List;
 import java.util.Locale;
 
@@ -21,6 +22,11 @@ final class HeapShare {
 
     private HeapShare() {}
 
+    /** The bytes of a heap that the memtables may take, and also the page cache. */
+    static long of(long heap) {
+        return Math.max(SMALLEST, heap / SHARES);
+    }
+
     /**
      * Returns options whose limits fit the heap.
      *
@@ -28,8 +34,8 @@ final class HeapShare {
      * @param notes receives a sentence for each limit that the user set and that does not fit
      */
     static Options fit(Options asked, long heap, List<String> notes) {
-        long share = Math.max(SMALLEST, heap / SHARES);
-        int memtables = asked.readOnly() ? Opener.READ_ONLY_MEMTABLES_MAX : 2;
+        long share = of(heap);
+        int memtables = asked.readOnly() ? Index.READ_ONLY_MEMTABLES_MAX : 2;
         long memtable = Math.min(asked.memtableSizeLimit(), share / memtables);
         // Writers wait when this many are full, so the active one is empty then. With only one they would wait for each
         // flush.

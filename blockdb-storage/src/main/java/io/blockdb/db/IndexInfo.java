@@ -2,9 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.find.SortField;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -44,9 +42,7 @@ public record IndexInfo(
      */
     static String fields(String text) {
         List<SortField> fields = SortField.parse(text);
-        Set<Object> different = new HashSet<>();
-        fields.forEach(field -> different.add(field.field()));
-        if (fields.size() > FIELDS_MAX || different.size() < fields.size()) {
+        if (fields.size() > FIELDS_MAX || SortField.distinct(fields).size() < fields.size()) {
             throw new IllegalArgumentException(
                     "an index has 1 to " + FIELDS_MAX + " different fields, not '" + text + "'");
         }

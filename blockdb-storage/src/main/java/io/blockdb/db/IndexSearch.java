@@ -1,167 +1,155 @@
 package io.blockdb.db;
 
-import io.blockdb.db.Hits.Hit;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.find.Matcher;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a query from an index. Every entry that the index names is read. Its value is compared with the query unless
- * the key of the index says everything that the query asks for.
+ * Answers a query from an index. Every current entry that the index names is read. Its value is compared with the query
+ * unless the key of the index says everything that the query asks for. An entry with an array has several keys in the
+ * index, and counts at one of them.
  *
  * <p>Threading: one thread at a time.
  */
 final class IndexSearch {
-    private final View view;
+    /** The most entries with arrays that are remembered. Further ones are read again at each of their keys. */
+    private static final int REMEMBERED_MAX = 50_000;
+
+    private static final byte[] FIRST_ODD = {0};
+
     private final Query query;
     private final DeclaredIndex index;
     private final IndexRange range;
     private final SearchBudget budget;
     private final Matcher matcher;
+    private final FirstHits page;
 
-    IndexSearch(View view, Query query, FieldIndexes.Choice choice, SearchBudget budget) {
-        this.view = view;
+    /** For the sequence of an entry with several keys, the hash of the key at which it counts. */
+    private final Map<Long, Integer> remembered = new HashMap<>();
+
+    private @Nullable IndexKeys keys;
+
+    /** Whether the index has the order that is asked for, so that only the page itself is read. */
+    private boolean inOrder;
+
+    private long count;
+
+    IndexSearch(Query query, FieldIndexes.Choice choice, Matcher matcher, SearchBudget budget) {
         this.query = query;
         this.index = choice.index();
         this.range = choice.range();
         this.budget = budget;
-        this.matcher = new Matcher(query.ranges(), query.sortFields());
+        this.matcher = matcher;
+        this.page = new FirstHits(query);
     }
 
-    Hits run() throws IOException {
-        try (IndexWalk walk = new IndexWalk(view, index, budget::examine)) {
-            if (query.isCounting()) {
-                return count(walk);
+    Hits run(View view, Detour detour) throws IOException {
+        boolean ordered = !query.sortFields().isEmpty();
+        byte[] after = query.isCounting() ? null : SearchPosition.keyOf(query.after());
+        try (IndexWalk walk = new IndexWalk(view, index, detour)) {
+            byte[] end = IndexKeys.endOfOdd();
+            boolean odd = walk.seek(ordered ? FIRST_ODD : from(FIRST_ODD, after), end);
+            inOrder = range.sorted() && !odd && !query.isCounting();
+            if (after != null && ordered) {
+                after = inOrder ? SearchPosition.joined(range.beginning(), after) : null;
             }
-            if (query.sortFields().isEmpty()) {
-                return inOrderOfIndex(walk);
+            if (visit(walk, odd, end, false, detour)) {
+                visit(walk, walk.seek(from(range.from(), after), range.to()), range.to(), after == null, detour);
             }
-            return range.sorted() && !index.mayHaveOdd() ? inOrder(walk) : sorted(walk);
         }
+        return query.isCounting() ? budget.counted(count, index.name()) : page.hits(budget.examined(), index.name());
     }
 
-    private Hits hits(List<Hit> hits, long count, boolean complete) {
-        return new Hits(hits, count, complete, budget.examined(), index.name());
-    }
-
-    /** Receives what is found; returns false to end the search. */
-    private interface Sink {
-        boolean take(Revision found, byte[] place);
+    /** The later one of a first key and the key behind another. */
+    private static byte[] from(byte[] first, byte @Nullable [] after) {
+        return after == null || Arrays.compareUnsigned(after, first) < 0
+                ? first
+                : Arrays.copyOf(after, after.length + 1);
     }
 
     /**
-     * Visits everything that the query finds, in the order of the index.
+     * Visits the entries up to a key of the index. Returns false if the page is full.
      *
-     * @param after the key of the index behind which it begins, or null
+     * @param whole whether the walk began at the first key of the range
      */
-    private void visit(IndexWalk walk, byte @Nullable [] after, Sink sink) throws IOException {
-        byte[] end = IndexKeys.endOfOdd();
-        if (index.mayHaveOdd() && (after == null || Arrays.compareUnsigned(after, end) < 0)) {
-            boolean there = walk.seek(after == null ? new byte[] {0} : behind(after), end);
-            for (; there; there = walk.next(end)) {
-                if (!visit(walk, sink)) {
-                    return;
-                }
+    private boolean visit(IndexWalk walk, boolean atEntry, byte[] to, boolean whole, Detour detour) throws IOException {
+        for (boolean there = atEntry; there; there = walk.next(to)) {
+            Integer hash = walk.isOneOfSeveral() ? remembered.get(walk.sequence()) : null;
+            if (hash != null && hash != Arrays.hashCode(walk.indexKey())) {
+                detour.add(1);
+            } else if (!visit(walk, hash == null, whole, detour)) {
+                return false;
             }
         }
-        byte[] from = after != null && Arrays.compareUnsigned(after, range.from()) >= 0 ? behind(after) : range.from();
-        for (boolean there = walk.seek(from, range.to()); there; there = walk.next(range.to())) {
-            if (!visit(walk, sink)) {
-                return;
-            }
-        }
+        return true;
     }
 
-    private boolean visit(IndexWalk walk, Sink sink) {
-        Revision found = walk.revision();
-        byte[] place =
-                isExact(walk) && query.sortFields().isEmpty() ? new byte[0] : matcher.place(SearchBudget.value(found));
-        return place == null || (walk.isOneOfSeveral() && !isFirst(walk)) || sink.take(found, place);
-    }
-
-    /** Whether the current place is the first one in the range at which the index has the entry. */
-    private boolean isFirst(IndexWalk walk) {
-        Revision found = walk.revision();
-        for (IndexKeys.Pair pair :
-                new IndexKeys(index.fields(), false).of(found.key(), found.sequence(), SearchBudget.value(found))) {
-            if (Arrays.compareUnsigned(pair.key(), range.from()) >= 0) {
-                return Arrays.equals(pair.key(), walk.indexKey());
-            }
-        }
-        return false;
-    }
-
-    private static byte[] behind(byte[] key) {
-        return Arrays.copyOf(key, key.length + 1);
-    }
-
-    private Hits count(IndexWalk walk) throws IOException {
-        long[] count = new long[1];
-        visit(walk, null, (found, place) -> ++count[0] > 0);
-        return hits(List.of(), count[0], true);
-    }
-
-    private Hits inOrderOfIndex(IndexWalk walk) throws IOException {
-        List<Hit> hits = new ArrayList<>();
-        boolean[] more = new boolean[1];
-        visit(walk, SearchPosition.keyOf(query.after()), (found, place) -> {
-            more[0] = hits.size() == query.limit();
-            if (!more[0]) {
-                byte[] position = SearchPosition.ofIndex(index.sequence(), walk.indexKey());
-                hits.add(new Hit(found.key(), found.sequence(), position, budget.kept(found)));
-            }
-            return !more[0];
-        });
-        return hits(hits, hits.size(), !more[0]);
-    }
-
-    /** The index has the order that is asked for, so only the page itself is read. */
-    private Hits inOrder(IndexWalk walk) throws IOException {
-        byte[] after = SearchPosition.keyOf(query.after());
-        byte[] from = range.from();
-        if (after != null) {
-            byte[] behind = Arrays.copyOf(range.beginning(), range.beginning().length + after.length + 1);
-            System.arraycopy(after, 0, behind, range.beginning().length, after.length);
-            from = Arrays.compareUnsigned(behind, from) > 0 ? behind : from;
-        }
-        List<Hit> hits = new ArrayList<>();
-        for (boolean there = walk.seek(from, range.to()); there; there = walk.next(range.to())) {
-            Revision found = walk.revision();
-            byte[] key = walk.indexKey();
-            byte[] position = Arrays.copyOfRange(key, range.beginning().length, key.length);
-            if (isExact(walk) || isFirst(found, position)) {
-                if (hits.size() == query.limit()) {
-                    return hits(hits, hits.size(), false);
-                }
-                hits.add(new Hit(found.key(), found.sequence(), SearchPosition.ofOrder(position), budget.kept(found)));
-            }
-        }
-        return hits(hits, hits.size(), true);
-    }
-
-    /** Whether the index alone says that the current entry is searched for. */
-    private boolean isExact(IndexWalk walk) {
-        return range.exact() && walk.isComplete();
-    }
-
-    /** Whether an entry fulfils the conditions, and this is its place: an array counts by the first fitting element. */
-    private boolean isFirst(Revision found, byte[] position) {
-        byte[] place = matcher.place(SearchBudget.value(found));
-        return place != null && Arrays.equals(SearchPosition.joined(place, found.key()), position);
-    }
-
-    private Hits sorted(IndexWalk walk) throws IOException {
-        FirstHits first = new FirstHits(query);
-        visit(walk, null, (found, place) -> {
-            first.add(found.key(), found.sequence(), place);
+    private boolean visit(IndexWalk walk, boolean unknown, boolean whole, Detour detour) throws IOException {
+        Revision found = walk.read();
+        byte[] value = found.value();
+        if (value == null) {
+            detour.add(1);
             return true;
-        });
-        List<Hit> hits = first.inOrder();
-        return hits(hits, hits.size(), first.isComplete());
+        }
+        boolean several = walk.isOneOfSeveral();
+        boolean first = !several || (unknown && remembered.size() < REMEMBERED_MAX);
+        boolean exact = range.exact() && walk.isComplete();
+        byte[] place = exact && (inOrder || query.sortFields().isEmpty()) ? new byte[0] : matcher.place(value);
+        byte[] wanted = place == null ? null : walk.indexKey();
+        if (place != null && inOrder && !exact) {
+            // An array counts by the first fitting element.
+            wanted = SearchPosition.joined(range.beginning(), SearchPosition.joined(place, found.key()));
+        } else if (place != null && several && !(first && whole)) {
+            wanted = firstKey(found, value);
+        }
+        boolean here = Arrays.equals(wanted, walk.indexKey());
+        if (several && first) {
+            remembered.put(found.sequence(), Arrays.hashCode(wanted));
+        }
+        if (first || (unknown && here)) {
+            budget.examine(value.length);
+        } else {
+            detour.add(Detour.ofEntry(value.length));
+        }
+        return place == null || !here || take(found, place, walk.indexKey());
+    }
+
+    private boolean take(Revision found, byte[] place, byte[] indexKey) {
+        if (query.isCounting()) {
+            count++;
+            return true;
+        }
+        if (query.sortFields().isEmpty()) {
+            return page.addNext(found, SearchPosition.ofIndex(index.sequence(), indexKey));
+        }
+        if (inOrder) {
+            byte[] placeAndKey = Arrays.copyOfRange(indexKey, range.beginning().length, indexKey.length);
+            return page.addNext(found, SearchPosition.ofOrder(placeAndKey));
+        }
+        page.add(found, SearchPosition.ofOrder(SearchPosition.joined(place, found.key())));
+        return true;
+    }
+
+    /** The position that an entry which the query finds has in the order of the index. Does not read the index. */
+    byte[] position(Revision found, byte[] value) {
+        return SearchPosition.ofIndex(index.sequence(), firstKey(found, value));
+    }
+
+    /** The first key in the range that the index has for an entry which the query finds. */
+    private byte[] firstKey(Revision found, byte[] value) {
+        if (keys == null) {
+            keys = new IndexKeys(index.fields(), false, budget::work);
+        }
+        for (IndexKeys.Pair pair : keys.of(found.key(), found.sequence(), value)) {
+            if (IndexKeys.isOdd(pair.head()) || Arrays.compareUnsigned(pair.head(), range.from()) >= 0) {
+                return pair.key();
+            }
+        }
+        throw new IllegalStateException("entry " + found.sequence() + " is not in the range of index " + index.name());
     }
 }

@@ -50,16 +50,10 @@ import org.slf4j.LoggerFactory;
  * </ol>
  *
  * <p>A read-only open writes nothing. It adds missing blocks to the index in memory, up to {@link
- * #READ_ONLY_MEMTABLES_MAX} memtables.
+ * Index#READ_ONLY_MEMTABLES_MAX} memtables.
  */
 final class Opener {
     private static final Logger LOG = LoggerFactory.getLogger(Opener.class);
-
-    /**
-     * The most memtables that a read-only open fills with missing blocks. A writer with the same settings has fewer that
-     * are not flushed.
-     */
-    static final int READ_ONLY_MEMTABLES_MAX = 8;
 
     /** The most memory of one part of the replay; also limited to a share of a memtable. */
     private static final long PART_BYTES_MAX = 8 << 20;
@@ -322,7 +316,7 @@ final class Opener {
                 index.room().await();
                 checkAlive(index);
                 OpeningCancelledException.throwIf(options.openingCancelled());
-                if (options.readOnly() && index.state().frozen().size() >= READ_ONLY_MEMTABLES_MAX) {
+                if (options.readOnly() && index.state().frozen().size() >= Index.READ_ONLY_MEMTABLES_MAX) {
                     index.setUnreadable(behind(directory));
                     seen = head;
                     break;

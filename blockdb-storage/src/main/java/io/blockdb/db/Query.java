@@ -74,12 +74,12 @@ public final class Query {
      * @throws IllegalArgumentException if they cannot be read
      */
     public Query order(String fields) {
-        List<SortField> read = fields.isBlank() ? List.of() : SortField.parse(fields);
+        List<SortField> read = fields.isBlank() ? List.of() : SortField.distinct(SortField.parse(fields));
         return new Query(table, where, ranges, fields, read, limit, scanMax, counting, after);
     }
 
     /**
-     * The most entries of one page; default: 1,000.
+     * The most entries of one page; default: 1,000. A page has fewer if their keys and sorted fields exceed 4 MiB.
      *
      * @throws IllegalArgumentException unless it is 1 to {@link #LIMIT_MAX}
      */
@@ -145,7 +145,7 @@ public final class Query {
      */
     public Hits.@Nullable Hit match(Revision entry) {
         byte[] value = entry.value();
-        byte[] place = value == null ? null : new Matcher(ranges, sortFields).place(value);
+        byte[] place = value == null ? null : new Matcher(ranges, sortFields, done -> {}).place(value);
         return place == null
                 ? null
                 : new Hits.Hit(

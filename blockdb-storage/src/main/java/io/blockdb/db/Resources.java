@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.index.FieldMemory;
 import io.blockdb.db.index.MemtableMemory;
 import io.blockdb.sstable.PageCache;
 import java.util.concurrent.Executors;
@@ -40,7 +41,10 @@ public final class Resources implements AutoCloseable {
                     "memory for memtables and threads must be more than 0, not " + memtableMemory + " and " + threads);
         }
         this.pages = new PageCache(pageCacheSize);
-        this.memtables = new MemtableMemory(memtableMemory);
+        this.memtables = new MemtableMemory(
+                memtableMemory,
+                new FieldMemory(Math.min(
+                        memtableMemory, HeapShare.of(Runtime.getRuntime().maxMemory()))));
         AtomicInteger number = new AtomicInteger();
         this.threads = Executors.newScheduledThreadPool(threads, task -> {
             Thread thread = new Thread(task, "blockdb-maintenance-" + number.incrementAndGet());

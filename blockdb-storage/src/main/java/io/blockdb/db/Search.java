@@ -1,136 +1,134 @@
 package io.blockdb.db;
 
-import io.blockdb.db.Hits.Hit;
+import io.blockdb.db.FieldIndexes.Choice;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.find.Matcher;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a query, from an index if one has all of its entries, else by reading the values of the table.
+ * Answers a query, from an index if one has all of its entries, else by reading the values of the table. Whatever keeps
+ * the index from answering, the table has the answer too.
  *
  * <p>Threading: one thread at a time.
  */
 final class Search {
     private final View view;
     private final Query query;
-    private final Runnable goingOn;
     private final SearchBudget budget;
     private final Matcher matcher;
+
+    /** The index that was tried last, or null. */
+    private @Nullable Choice choice;
 
     /** @param goingOn called regularly; an exception ends the search */
     Search(View view, Query query, Runnable goingOn) {
         this.view = view;
         this.query = query;
-        this.goingOn = goingOn;
-        this.budget = new SearchBudget(query, false, goingOn);
-        this.matcher = new Matcher(query.ranges(), query.sortFields());
+        this.budget = new SearchBudget(query, goingOn);
+        this.matcher = new Matcher(query.ranges(), query.sortFields(), budget::work);
     }
 
     Hits run() throws IOException {
         SearchPosition.check(query.after(), !query.sortFields().isEmpty());
         FieldIndexes indexes = view.fieldIndexes();
         Hits found = indexes == null || SearchPosition.isOfKeys(query.after()) ? null : fromIndex(indexes, true);
-        if (found != null) {
-            return found;
-        }
-        return query.isCounting() ? count() : query.sortFields().isEmpty() ? inKeyOrder() : sorted();
+        return found != null ? found : fromTable();
+    }
+
+    private boolean followsIndex() {
+        return SearchPosition.index(query.after()) >= 0;
+    }
+
+    private boolean followsKeys() {
+        return !query.isCounting() && query.sortFields().isEmpty() && !followsIndex();
     }
 
     /** The answer of an index, or null if the table must be read. */
     private @Nullable Hits fromIndex(FieldIndexes indexes, boolean mayRepeat) throws IOException {
-        FieldIndexes.Choice choice = null;
-        try {
-            choice = choose(indexes);
-            return choice == null
-                    ? null
-                    : new IndexSearch(view, query, choice, new SearchBudget(query, true, goingOn)).run();
-        } catch (IOException | IllegalStateException e) {
-            // The index is damaged, cannot be updated, or was deleted just now. The table has the answer too.
-            if (mayRepeat && choice != null && (choice.index().isClosed() || indexes.repair(choice.index(), e))) {
-                return fromIndex(indexes, false);
+        Choice chosen = null;
+        try (Detour detour = new Detour(view, query, budget)) {
+            chosen = followsIndex() ? begun(indexes) : indexes.choose(query, view.entries());
+            choice = chosen;
+            if (chosen == null
+                    || !(followsIndex()
+                            ? indexes.addAll(chosen.index(), view.entries(), detour::add)
+                            : indexes.reaches(chosen.index(), view.entries(), detour::add))) {
+                return null;
             }
-            if (SearchPosition.index(query.after()) >= 0) {
+            budget.beginAgain();
+            return new IndexSearch(query, chosen, matcher, budget).run(view, detour);
+        } catch (Detour.TooLong e) {
+            indexes.wake();
+        } catch (SearchLimitException e) {
+            if (budget.isEnded() || !followsKeys()) {
+                throw e; // The table has even more entries, and all of them would be read.
+            }
+        } catch (IOException | IllegalStateException e) {
+            if (budget.isEnded() || (choice == null && followsIndex())) {
                 throw e;
             }
-            return null;
+            // The index is damaged, cannot be updated, or was deleted just now.
+            if (mayRepeat && chosen != null && (chosen.index().isClosed() || indexes.repair(chosen.index(), e))) {
+                return fromIndex(indexes, false);
+            }
         }
+        if (chosen != null) {
+            budget.beginAgain();
+        }
+        return null;
     }
 
-    private FieldIndexes.@Nullable Choice choose(FieldIndexes indexes) throws IOException {
-        long begun = SearchPosition.index(query.after());
-        if (begun < 0) {
-            return indexes.choose(query, view.entries());
-        }
-        DeclaredIndex index = indexes.of(begun, view.entries());
+    /** The index in whose order the earlier pages were. */
+    private Choice begun(FieldIndexes indexes) throws IOException {
+        DeclaredIndex index = indexes.searchable(view.entries()).get(SearchPosition.index(query.after()));
         IndexRange range = index == null || !index.table().equals(query.table())
                 ? null
                 : IndexRange.of(index.fields(), query.ranges(), query.sortFields());
         if (index == null || range == null) {
-            throw new IllegalArgumentException(
-                    "the search cannot continue, because the index that it used was deleted: start again");
+            throw indexIsGone();
         }
-        return new FieldIndexes.Choice(index, range);
+        return new Choice(index, range);
     }
 
-    private Hits hits(List<Hit> hits, long count, boolean complete) {
-        return new Hits(hits, count, complete, budget.examined(), null);
+    private static IllegalArgumentException indexIsGone() {
+        return new IllegalArgumentException(
+                "the search cannot continue, because the index that it used was deleted: start again");
     }
 
-    private Hits count() throws IOException {
+    private Hits fromTable() throws IOException {
+        IndexSearch order = null;
+        if (followsIndex()) {
+            if (choice == null) {
+                throw indexIsGone();
+            }
+            order = new IndexSearch(query, choice, matcher, budget);
+        }
+        byte[] after = followsKeys() ? SearchPosition.keyOf(query.after()) : null;
+        KeyRange range = KeyRange.between(after == null ? null : Arrays.copyOf(after, after.length + 1), null);
+        FirstHits page = new FirstHits(query);
         long count = 0;
-        try (Cursor cursor = view.cursor(query.table(), KeyRange.all())) {
+        try (Cursor cursor = view.cursor(query.table(), range, budget::work)) {
             while (cursor.next()) {
-                count += place(cursor) == null ? 0 : 1;
-            }
-        }
-        return hits(List.of(), count, true);
-    }
-
-    private Hits inKeyOrder() throws IOException {
-        byte[] after = SearchPosition.keyOf(query.after());
-        KeyRange range =
-                after == null ? KeyRange.all() : KeyRange.between(Arrays.copyOf(after, after.length + 1), null);
-        List<Hit> hits = new ArrayList<>();
-        try (Cursor cursor = view.cursor(query.table(), range)) {
-            while (cursor.next()) {
-                if (place(cursor) != null) {
-                    if (hits.size() == query.limit()) {
-                        return hits(hits, hits.size(), false);
-                    }
-                    byte[] key = cursor.key();
-                    hits.add(new Hit(
-                            key, cursor.sequence(), SearchPosition.ofKeys(key), budget.kept(cursor.revision())));
+                budget.examine(cursor.valueLength());
+                Revision found = cursor.revision();
+                byte[] value = found.value();
+                byte[] place = value == null ? null : matcher.place(value);
+                if (value == null || place == null) {
+                    continue;
+                }
+                if (query.isCounting()) {
+                    count++;
+                } else if (order != null) {
+                    page.add(found, order.position(found, value));
+                } else if (!followsKeys()) {
+                    page.add(found, SearchPosition.ofOrder(SearchPosition.joined(place, found.key())));
+                } else if (!page.addNext(found, SearchPosition.ofKeys(found.key()))) {
+                    break;
                 }
             }
         }
-        return hits(hits, hits.size(), true);
-    }
-
-    private Hits sorted() throws IOException {
-        FirstHits first = new FirstHits(query);
-        try (Cursor cursor = view.cursor(query.table(), KeyRange.all())) {
-            while (cursor.next()) {
-                byte[] place = place(cursor);
-                if (place != null) {
-                    first.add(cursor.key(), cursor.sequence(), place);
-                }
-            }
-        }
-        List<Hit> hits = first.inOrder();
-        return hits(hits, hits.size(), first.isComplete());
-    }
-
-    /** The place of the current entry in the order, or null if it is not searched for. */
-    private byte @Nullable [] place(Cursor cursor) throws IOException {
-        budget.examine();
-        try {
-            return matcher.place(cursor.value());
-        } catch (ErasedException e) {
-            return null;
-        }
+        return query.isCounting() ? budget.counted(count, null) : page.hits(budget.examined(), null);
     }
 }

@@ -7,34 +7,35 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the entries that a search reads, and ends it when there are too many.
+ * Counts the entries that a search reads, and ends it when there are too many or when its caller says so.
  *
  * <p>Threading: one thread at a time.
  */
 final class SearchBudget {
-    private static final int ENTRIES_BETWEEN_CALLS = 1000;
-
-    /** The most bytes of values that a page keeps, so that they need not be read again. */
-    private static final long KEPT_BYTES_MAX = 1 << 20;
+    /** In entries of an index, as {@link Detour} measures work: a few milliseconds. */
+    private static final int WORK_BETWEEN_CALLS = 8000;
 
     private final Query query;
-    private final boolean indexed;
     private final Runnable goingOn;
+    private boolean indexed;
+    private boolean ended;
     private long examined;
-    private long keptBytes;
+    private long workUntilCall;
 
-    /**
-     * @param indexed whether the search uses an index
-     * @param goingOn called regularly; an exception ends the search
-     */
-    SearchBudget(Query query, boolean indexed, Runnable goingOn) {
-        this.indexed = indexed;
+    /** @param goingOn called regularly; an exception ends the search */
+    SearchBudget(Query query, Runnable goingOn) {
         this.query = query;
         this.goingOn = goingOn;
     }
 
-    /** Counts an entry that is read next. */
-    void examine() {
+    /** Counts from zero, because the search begins to use an index or has given it up. */
+    void beginAgain() {
+        indexed = true;
+        examined = 0;
+    }
+
+    /** Counts an entry that was read. */
+    void examine(int valueLength) {
         if (examined == query.scanMax()) {
             List<SortField> fields = indexed ? List.of() : IndexRange.helpful(query.ranges(), query.sortFields());
             throw new SearchLimitException("the search stopped at its limit of " + examined + " entries of table "
@@ -45,29 +46,32 @@ final class SearchBudget {
                                     + fields.stream().map(SortField::toString).collect(Collectors.joining(", "))
                                     + " would help"));
         }
-        if (examined % ENTRIES_BETWEEN_CALLS == 0) {
-            goingOn.run();
-        }
+        work(Detour.ofEntry(valueLength));
         examined++;
     }
 
-    /** The entry if the page may keep it, else null. */
-    @Nullable
-    Revision kept(Revision found) {
-        keptBytes += value(found).length;
-        return keptBytes <= KEPT_BYTES_MAX ? found : null;
+    /** Counts any work, and asks the caller from time to time whether the search goes on. */
+    void work(int done) {
+        workUntilCall -= done;
+        if (workUntilCall < 0) {
+            workUntilCall = WORK_BETWEEN_CALLS;
+            ended = true;
+            goingOn.run();
+            ended = false;
+        }
+    }
+
+    /** Whether the caller has ended the search. */
+    boolean isEnded() {
+        return ended;
     }
 
     long examined() {
         return examined;
     }
 
-    /** The value of an entry that is known to have one. */
-    static byte[] value(Revision found) {
-        byte[] value = found.value();
-        if (value == null) {
-            throw new IllegalStateException("an entry without a value");
-        }
-        return value;
+    /** The answer of a search that only counts. */
+    Hits counted(long count, @Nullable String index) {
+        return new Hits(List.of(), count, true, examined, index);
     }
 }

@@ -59,7 +59,8 @@ final class UniqueLookup implements UniqueIndexes {
             engine.checkWritable(); // Closing the database does not wait for a whole rebuild.
             DeclaredIndex index =
                     Objects.requireNonNull(indexes.declared(applied()).get(unique.sequence()));
-            if (indexes.add(index, applied())) {
+            if (index.index().reached().entries() < applied()) {
+                boolean unused = indexes.add(index, applied(), FieldIndexes.PATIENT);
                 continue;
             }
             try {

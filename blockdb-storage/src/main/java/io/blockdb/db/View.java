@@ -5,7 +5,6 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.DeadRanges;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.TablesTable;
@@ -169,7 +168,9 @@ final class View {
         return hit == null ? -1 : hit.sequence();
     }
 
-    private @Nullable IndexHit newest(TableName table, byte[] key) throws IOException {
+    /** The newest entry of a key, even if it is a delete or has expired; null if there is none. */
+    @Nullable
+    IndexHit newest(TableName table, byte[] key) throws IOException {
         checkKey(key);
         engine.index().checkReadable();
         IndexHit hit = entries == 0 ? null : engine.index().get(table, key, entries - 1);
@@ -262,13 +263,18 @@ final class View {
 
     /** A cursor over the present keys of a table. */
     Cursor cursor(TableName table, KeyRange range) throws IOException {
+        return cursor(table, range, done -> {});
+    }
+
+    /** As {@link #cursor(TableName, KeyRange)}, and tells {@code work} about the keys that it passes over. */
+    Cursor cursor(TableName table, KeyRange range, IntConsumer work) throws IOException {
         checkServed(table);
         engine.index().checkReadable();
         if (!isFinal(table)) {
             checkComplete();
         }
         Memtable newest = engine.index().state().active();
-        return new Cursor(this, engine.index(), newest, engine.index().cursor(table), table, range);
+        return new Cursor(this, engine.index(), newest, engine.index().cursor(table), table, range, work);
     }
 
     /** The keys of the credentials that begin with a prefix, erased or not, with their newest sequences. */
@@ -292,11 +298,6 @@ final class View {
 
     boolean hides(IndexValue value) {
         return value.hides(timeMicros);
-    }
-
-    /** Whether all keys of a range are absent. */
-    boolean seesNoneOf(DeadRanges.Range range) {
-        return range.newest() < entries && range.expired() <= timeMicros;
     }
 
     /** Turns an index entry into a revision and reads its value. */

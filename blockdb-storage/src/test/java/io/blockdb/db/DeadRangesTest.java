@@ -185,42 +185,33 @@ class DeadRangesTest {
     }
 
     @Test
-    void cursorDoesNotSkipNewEntries() throws IOException {
-        try (BlockDb db = BlockDb.open(Path.of("/data"), options)) {
-            View view = new View(db.engine(), 100, 0, null);
-            for (boolean forward : new boolean[] {true, false}) {
-                for (int put : new int[] {9, 10, 15, 19, 20}) {
-                    DeadRanges ranges = new DeadRanges();
-                    DeadRanges.Watch watch = ranges.watch(indexKey(forward ? 10 : 20));
-                    assertTrue(ranges.inUse());
-                    ranges.inserted(QUEUE, key(put), EntryLeaf.KIND_PUT);
-                    ranges.inserted(QUEUE, key(12), EntryLeaf.KIND_DELETE);
-                    ranges.end(watch, new DeadRanges.Range(indexKey(10), indexKey(20), 50, 0, 10));
-                    boolean outside = put < 10 || put >= 20;
-                    assertEquals(
-                            outside, ranges.edge(indexKey(12), view::seesNoneOf, forward) != null, "put of key " + put);
-                    assertEquals(outside, ranges.inUse());
-                }
+    void cursorDoesNotSkipNewEntries() {
+        for (boolean forward : new boolean[] {true, false}) {
+            for (int put : new int[] {9, 10, 15, 19, 20}) {
+                DeadRanges ranges = new DeadRanges();
+                DeadRanges.Watch watch = ranges.watch(indexKey(forward ? 10 : 20));
+                assertTrue(ranges.inUse());
+                ranges.inserted(QUEUE, key(put), EntryLeaf.KIND_PUT);
+                ranges.inserted(QUEUE, key(12), EntryLeaf.KIND_DELETE);
+                ranges.end(watch, new DeadRanges.Range(indexKey(10), indexKey(20), 50, 0, 10));
+                boolean outside = put < 10 || put >= 20;
+                assertEquals(outside, ranges.edge(indexKey(12), 100, 0, forward) != null, "put of key " + put);
+                assertEquals(outside, ranges.inUse());
             }
         }
     }
 
     @Test
-    void putSplitsTheRangeAroundItsKey() throws IOException {
-        try (BlockDb db = BlockDb.open(Path.of("/data"), options)) {
-            View view = new View(db.engine(), 100, 0, null);
-            DeadRanges ranges = new DeadRanges();
-            ranges.end(ranges.watch(indexKey(10)), new DeadRanges.Range(indexKey(10), indexKey(20), 50, 0, 10));
-            assertArrayEquals(indexKey(20), ranges.edge(indexKey(10), view::seesNoneOf, true));
-            assertArrayEquals(indexKey(10), ranges.edge(indexKey(19), view::seesNoneOf, false));
-            ranges.inserted(QUEUE, key(15), EntryLeaf.KIND_PUT);
-            assertArrayEquals(indexKey(15), ranges.edge(indexKey(10), view::seesNoneOf, true));
-            assertNull(ranges.edge(indexKey(15), view::seesNoneOf, true));
-            assertArrayEquals(DeadRanges.behind(indexKey(15)), ranges.edge(indexKey(19), view::seesNoneOf, false));
-            assertNull(
-                    ranges.edge(indexKey(10), new View(db.engine(), 50, 0, null)::seesNoneOf, true),
-                    "the view is older");
-        }
+    void putSplitsTheRangeAroundItsKey() {
+        DeadRanges ranges = new DeadRanges();
+        ranges.end(ranges.watch(indexKey(10)), new DeadRanges.Range(indexKey(10), indexKey(20), 50, 0, 10));
+        assertArrayEquals(indexKey(20), ranges.edge(indexKey(10), 100, 0, true));
+        assertArrayEquals(indexKey(10), ranges.edge(indexKey(19), 100, 0, false));
+        ranges.inserted(QUEUE, key(15), EntryLeaf.KIND_PUT);
+        assertArrayEquals(indexKey(15), ranges.edge(indexKey(10), 100, 0, true));
+        assertNull(ranges.edge(indexKey(15), 100, 0, true));
+        assertArrayEquals(DeadRanges.behind(indexKey(15)), ranges.edge(indexKey(19), 100, 0, false));
+        assertNull(ranges.edge(indexKey(10), 50, 0, true), "the view is older");
     }
 
     /**
@@ -261,7 +252,7 @@ class DeadRangesTest {
         View view = new View(engine, engine.published().entries(), 1, null);
         Memtable newest = engine.index().state().active();
         EntryCursor entries = new CountingCursor(engine.index().cursor(QUEUE), moves);
-        try (Cursor cursor = new Cursor(view, engine.index(), newest, entries, QUEUE, KeyRange.all())) {
+        try (Cursor cursor = new Cursor(view, engine.index(), newest, entries, QUEUE, KeyRange.all(), done -> {})) {
             cursor.first();
         }
     }

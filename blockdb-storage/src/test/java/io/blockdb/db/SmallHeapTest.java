@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.db.index.Index;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,28 +26,41 @@ class SmallHeapTest {
     @Test
     @Tag("full")
     void muchMoreThanTheHeapHoldsIsWrittenScannedVerifiedAndIndexed() throws Exception {
+        assertEquals(
+                List.of(
+                        "scanned " + SmallHeapTarget.ENTRIES,
+                        "slow reader at key-000000001",
+                        "valid true",
+                        "scanned again " + SmallHeapTarget.ENTRIES),
+                run(SmallHeapTarget.class, 40));
+    }
+
+    @Test
+    @Tag("full")
+    void indexesOfArraysAndManyIndexesFit() throws Exception {
+        assertEquals(
+                List.of("valid true", "found 700 by i", "found 1 by i", "found 40 by i0", "found 1 by i", "valid true"),
+                run(IndexHeapTarget.class, 64));
+    }
+
+    /** The lines in which a program reports. */
+    private List<String> run(Class<?> program, int megabytes) throws Exception {
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx40m",
+                        "-Xmx" + megabytes + "m",
+                        "-XX:+ExitOnOutOfMemoryError",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        SmallHeapTarget.class.getName(),
+                        program.getName(),
                         temp.resolve("db").toString())
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         try {
-            List<String> lines = new String(process.getInputStream().readAllBytes(), UTF_8)
-                    .lines()
-                    .filter(line -> line.startsWith("scanned") || line.startsWith("slow") || line.startsWith("valid"))
+            String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+            assertEquals(0, process.waitFor(), output);
+            return output.lines()
+                    .filter(line -> line.matches("(scanned|slow|valid|found) .*"))
                     .toList();
-            assertEquals(
-                    List.of(
-                            "scanned " + SmallHeapTarget.ENTRIES,
-                            "slow reader at key-000000001",
-                            "valid true",
-                            "scanned again " + SmallHeapTarget.ENTRIES),
-                    lines);
-            assertEquals(0, process.waitFor());
         } finally {
             process.destroyForcibly();
         }
@@ -82,7 +96,7 @@ class SmallHeapTest {
     void theMemtablesOfAReadOnlyOpenFitTogetherBecauseNoneIsFlushed() {
         for (long heap = 16; heap < 980; heap += 7) {
             Options fitted = fit(Options.defaults().withReadOnly(true), heap);
-            long memtables = fitted.memtableSizeLimit() * Opener.READ_ONLY_MEMTABLES_MAX;
+            long memtables = fitted.memtableSizeLimit() * Index.READ_ONLY_MEMTABLES_MAX;
             assertTrue(memtables <= heap * MEGABYTE / 3, () -> "memtables: " + fitted);
             assertEquals(List.of(), notes);
         }

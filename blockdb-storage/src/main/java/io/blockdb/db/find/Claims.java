@@ -24,6 +24,9 @@ public final class Claims {
     /** The most claims of one value. */
     public static final int COUNT_MAX = 1000;
 
+    /** The most claims of a batch, and of the batches that are decided together. Bounds the memory of the decision. */
+    public static final int BATCH_MAX = 100_000;
+
     private static final byte[] BEGINNING = {2, (byte) 0xff};
     private static final int PLAIN_LENGTH_MAX = 64;
 
@@ -34,7 +37,7 @@ public final class Claims {
 
     public Claims(List<SortField> fields) {
         fields.forEach(field -> values.add(new TreeSet<>(Arrays::compareUnsigned)));
-        this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take);
+        this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, done -> {});
     }
 
     private void take(int field, byte[] value) {

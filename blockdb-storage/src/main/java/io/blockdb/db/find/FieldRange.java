@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 public record FieldRange(Field field, byte[] from, byte @Nullable [] to) {
     private static final byte[] FIRST = {};
 
+    /** Ten times the longest number in a value. Parsing takes quadratic time. */
+    private static final int NUMBER_LENGTH_MAX = 10_000;
+
     /**
      * Reads conditions such as {@code customer.id = 17 and total >= 1000}.
      *
@@ -72,7 +75,7 @@ public record FieldRange(Field field, byte[] from, byte @Nullable [] to) {
         try {
             byte[] value = switch (field.as()) {
                 case TIME -> Ordered.time(TimeText.parse(word));
-                case NUMBER -> Ordered.number(new BigDecimal(word));
+                case NUMBER -> number(word);
                 case VALUE -> isText ? Ordered.text(word) : plain(word);
             };
             in.skipSpace();
@@ -87,8 +90,16 @@ public record FieldRange(Field field, byte[] from, byte @Nullable [] to) {
         return switch (word) {
             case "true" -> Ordered.truth(true);
             case "false" -> Ordered.truth(false);
-            default -> Ordered.number(new BigDecimal(word));
+            default -> number(word);
         };
+    }
+
+    private static byte[] number(String word) {
+        if (word.length() > NUMBER_LENGTH_MAX) {
+            throw new IllegalArgumentException(
+                    "expected a number of at most " + NUMBER_LENGTH_MAX + " characters, found " + word.length());
+        }
+        return Ordered.number(new BigDecimal(word));
     }
 
     private FieldRange and(FieldRange other) {

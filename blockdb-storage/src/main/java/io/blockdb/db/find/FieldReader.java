@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,7 @@ final class FieldReader {
     private static final int NUMBER_LENGTH_MAX = 1000;
     private static final int NAME_LENGTH_MAX = 50_000;
     private static final int EXPONENT_LENGTH_MAX = 9;
+    private static final int TOKENS_BETWEEN_REPORTS = 1024;
 
     /**
      * Reads UTF-8 without looking for another encoding, which would take a fifth of the time. Unique indexes decide by
@@ -41,6 +43,8 @@ final class FieldReader {
 
     private final Node root = new Node();
     private final Sink sink;
+    private final IntConsumer work;
+    private int tokens;
 
     /** Receives the values of fields. */
     @FunctionalInterface
@@ -60,7 +64,9 @@ final class FieldReader {
 
     private record Target(int field, Field.As as) {}
 
-    FieldReader(List<Field> fields, Sink sink) {
+    /** @param work is told about the elements of long values; an exception that it throws ends the reading */
+    FieldReader(List<Field> fields, Sink sink, IntConsumer work) {
+        this.work = work;
         this.sink = sink;
         for (int i = 0; i < fields.size(); i++) {
             Node node = root;
@@ -80,6 +86,7 @@ final class FieldReader {
         if (!mayHaveFields(value)) {
             return false;
         }
+        tokens = 0;
         try (JsonParser json = JSON.createParser(value)) {
             json.nextToken();
             read(json, root);
@@ -100,6 +107,9 @@ final class FieldReader {
 
     /** Reads the value whose first token is the current one. */
     private void read(JsonParser json, Node node) throws IOException {
+        if (++tokens % TOKENS_BETWEEN_REPORTS == 0) {
+            work.accept(TOKENS_BETWEEN_REPORTS);
+        }
         JsonToken token = json.currentToken();
         if (token == JsonToken.START_ARRAY) {
             while (json.nextToken() != JsonToken.END_ARRAY) {

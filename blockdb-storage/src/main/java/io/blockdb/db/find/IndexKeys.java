@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +30,7 @@ public final class IndexKeys {
     static final int USUAL = 1;
     private static final int ODD = 0;
     private static final byte[] ABSENT = {5};
+    private static final byte[] NO_TAIL = {};
     private static final int SEVERAL = 1;
     private static final int INCOMPLETE = 2;
 
@@ -55,15 +57,25 @@ public final class IndexKeys {
 
     private boolean odd;
 
-    /** A key and a value of the index. */
-    public record Pair(byte[] key, byte[] value) {}
+    /**
+     * A key and a value of the index. The key is in two parts, so that the elements of an array share the key of their
+     * entry, which may be long. No head is the beginning of another one.
+     */
+    public record Pair(byte[] head, byte[] tail, byte[] value) {
+        public byte[] key() {
+            return joined(head, tail);
+        }
+    }
 
-    /** @param unique whether the keys include the {@link Claims} */
-    public IndexKeys(List<SortField> fields, boolean unique) {
+    /**
+     * @param unique whether the keys include the {@link Claims}
+     * @param work is told about the elements of long values; an exception that it throws ends {@link #of}
+     */
+    public IndexKeys(List<SortField> fields, boolean unique, IntConsumer work) {
         this.claims = unique ? new Claims(fields) : null;
         this.fields = fields.toArray(new SortField[0]);
         this.only = new byte[fields.size()][];
-        this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take);
+        this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, work);
     }
 
     private void take(int field, byte[] value) {
@@ -94,7 +106,7 @@ public final class IndexKeys {
             return pairs;
         }
         List<Pair> all = new ArrayList<>(pairs);
-        claimed.forEach(claim -> all.add(new Pair(claim, key)));
+        claimed.forEach(claim -> all.add(new Pair(claim, NO_TAIL, key)));
         return all;
     }
 
@@ -120,12 +132,15 @@ public final class IndexKeys {
         if (!odd) {
             combine(0, key, count > 1, pairs);
         }
-        return odd ? List.of(new Pair(new ByteWriter(9).u8(ODD).i64(sequence).toBytes(), key)) : pairs;
+        return odd ? List.of(new Pair(new ByteWriter(9).u8(ODD).i64(sequence).toBytes(), NO_TAIL, key)) : pairs;
     }
 
     /** Adds a pair for every combination of the values of this field and the later ones. */
     private void combine(int field, byte[] key, boolean oneOfSeveral, List<Pair> pairs) {
         TreeSet<byte[]> values = several.get(field);
+        if (odd) {
+            return;
+        }
         if (field == only.length) {
             pairs.add(pair(key, oneOfSeveral));
         } else if (values == null) {
@@ -150,8 +165,7 @@ public final class IndexKeys {
         }
         int length = out.size();
         odd |= length > LENGTH_MAX || length + key.length > KEY_LENGTH_MAX;
-        return new Pair(
-                out.bytes(key).toBytes(), new byte[] {(byte) (length >> Byte.SIZE), (byte) length, (byte) marks});
+        return new Pair(out.toBytes(), key, new byte[] {(byte) (length >> Byte.SIZE), (byte) length, (byte) marks});
     }
 
     static byte[] joined(byte[] a, byte[] b) {
@@ -162,12 +176,7 @@ public final class IndexKeys {
 
     /** Whether an entry of an index must be read by every search. */
     public static boolean isOdd(byte[] indexKey) {
-        return isOdd(indexKey[0]);
-    }
-
-    /** As {@link #isOdd(byte[])}, by the first byte of the key. */
-    public static boolean isOdd(byte first) {
-        return first == ODD;
+        return indexKey[0] == ODD;
     }
 
     /** The first key behind those of {@link #isOdd}. */

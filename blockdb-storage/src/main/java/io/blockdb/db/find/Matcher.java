@@ -3,7 +3,10 @@ package io.blockdb.db.find;
 import io.blockdb.base.ByteWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,17 +26,23 @@ public final class Matcher {
     /** For each field, the value that comes first of those in its range; null if there is none yet. */
     private final byte[] @Nullable [] first;
 
-    public Matcher(List<FieldRange> where, List<SortField> order) {
+    /**
+     * @param order different fields
+     * @param work is told about the elements of long values; an exception that it throws ends {@link #place}
+     */
+    public Matcher(List<FieldRange> where, List<SortField> order, IntConsumer work) {
         this.places = new int[order.size()];
         List<Field> fields = new ArrayList<>();
+        Map<Field, Integer> numbers = new HashMap<>();
         for (FieldRange range : where) {
+            numbers.put(range.field(), fields.size());
             ranges.add(range);
             fields.add(range.field());
             directions.add(null);
         }
         for (int i = 0; i < places.length; i++) {
             Field field = order.get(i).field();
-            places[i] = fields.indexOf(field);
+            places[i] = numbers.getOrDefault(field, -1);
             if (places[i] < 0) {
                 places[i] = fields.size();
                 fields.add(field);
@@ -43,7 +52,7 @@ public final class Matcher {
             directions.set(places[i], order.get(i));
         }
         this.first = new byte[fields.size()][];
-        this.reader = new FieldReader(fields, this::take);
+        this.reader = new FieldReader(fields, this::take, work);
     }
 
     private void take(int field, byte[] value) {

@@ -1,7 +1,9 @@
 package io.blockdb.db.find;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A field by which entries are sorted, such as {@code date:desc}.
@@ -22,6 +24,12 @@ public record SortField(Field field, boolean descending) {
         } while (in.take(","));
         in.expectEnd("a comma or the end");
         return List.copyOf(fields);
+    }
+
+    /** An order without the fields that it has already named, which cannot change it. */
+    public static List<SortField> distinct(List<SortField> order) {
+        Set<Field> named = new HashSet<>();
+        return order.stream().filter(each -> named.add(each.field)).toList();
     }
 
     /** The encoding of a value whose order is the wanted one. */

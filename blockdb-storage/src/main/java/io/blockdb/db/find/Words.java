@@ -11,8 +11,12 @@ import java.util.List;
 final class Words {
     private static final int FOUND_SHOWN = 20;
 
+    /** The most names in a text. Bounds the memory of a search; the declaration of an index is too short for more. */
+    private static final int NAMES_MAX = 2048;
+
     private final String text;
     private int at;
+    private int names;
 
     Words(String text) {
         this.text = text;
@@ -82,6 +86,10 @@ final class Words {
     }
 
     private String name() {
+        if (++names > NAMES_MAX) {
+            throw new IllegalArgumentException(
+                    "expected at most " + NAMES_MAX + " names of fields, found more at character " + (at + 1));
+        }
         if (isQuoted()) {
             return quoted();
         }

@@ -164,9 +164,11 @@ public final class DeadRanges {
      * Finds the end of the hidden keys around an index key: the upper bound when moving forward, the lower bound when
      * moving backward. Returns null if it is not known.
      *
-     * @param hidden whether the view sees no key of a range
+     * @param visible the first sequence that the cursor does not see
+     * @param timeMicros the cursor does not see what has expired at this time
      */
-    public byte @Nullable [] edge(byte[] indexKey, Predicate<Range> hidden, boolean forward) {
+    public byte @Nullable [] edge(byte[] indexKey, long visible, long timeMicros, boolean forward) {
+        Predicate<Range> hidden = range -> range.newest < visible && range.expired <= timeMicros;
         Range[] now = ranges;
         int at = now.length == 0 ? 0 : firstEndingBehind(now, indexKey);
         if (at == now.length || Arrays.compareUnsigned(now[at].from, indexKey) > 0 || !hidden.test(now[at])) {

@@ -1,5 +1,6 @@
 package io.blockdb.db.index;
 
+import io.blockdb.db.find.IndexKeys;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -9,40 +10,46 @@ import java.util.List;
  *
  * <p>Threading: immutable, if nobody changes the arrays.
  */
-public final class FieldEntry {
+final class FieldEntry {
     /** By key; the newest entry of a key comes first. */
     private static final Comparator<FieldEntry> ORDER = (a, b) -> {
-        int order = Arrays.compareUnsigned(a.key, b.key);
+        int order = Arrays.compareUnsigned(a.pair.head(), b.pair.head());
+        order = order != 0 ? order : Arrays.compareUnsigned(a.pair.tail(), b.pair.tail());
         return order != 0 ? order : Long.compare(b.sequence, a.sequence);
     };
 
     private static final int NUMBER_BITS = 20;
     private static final long NUMBER = (1L << NUMBER_BITS) - 1;
 
-    private final byte[] key;
+    /** Memory of the objects of an entry, while it is sorted. */
+    private static final int OVERHEAD = 120;
+
+    private final IndexKeys.Pair pair;
     private final long sequence;
-    private final byte[] value;
 
     /**
      * The second to ninth byte of the key as a number. The first byte is left out: where it differs, the second one does
-     * too, in the same direction ({@link io.blockdb.db.find.IndexKeys}).
+     * too, in the same direction ({@link IndexKeys}).
      */
     private final long beginning;
 
     /** @param sequence of the entry of the ledger for which it stands */
-    public FieldEntry(byte[] key, long sequence, byte[] value) {
-        this.key = key;
+    FieldEntry(IndexKeys.Pair pair, long sequence) {
+        this.pair = pair;
         this.sequence = sequence;
-        this.value = value;
+        byte[] head = pair.head();
+        byte[] tail = pair.tail();
         long first = 0;
         for (int i = 1; i <= Long.BYTES; i++) {
-            first = first << Byte.SIZE | (i < key.length ? key[i] & 0xff : 0);
+            int next = i < head.length ? head[i] : i - head.length < tail.length ? tail[i - head.length] : 0;
+            first = first << Byte.SIZE | (next & 0xff);
         }
         this.beginning = first;
     }
 
+    /** The key, in a new array. */
     byte[] key() {
-        return key;
+        return pair.key();
     }
 
     long sequence() {
@@ -50,15 +57,20 @@ public final class FieldEntry {
     }
 
     byte[] value() {
-        return value;
+        return pair.value();
+    }
+
+    /** An upper bound for its size in a buffer, in a memtable and in a file. */
+    int bytes() {
+        return OVERHEAD + pair.head().length + pair.tail().length + pair.value().length;
     }
 
     /**
-     * The entries of all lists in order. Sorts numbers that are made of the beginnings and of the places of the entries,
+     * The entries in order. Sorts numbers that are made of the beginnings and of the places of the entries,
      * and then compares only keys that begin alike. This takes a quarter of the time of comparing all keys.
      */
-    static FieldEntry[] sorted(List<List<FieldEntry>> lists) {
-        FieldEntry[] all = lists.stream().flatMap(List::stream).toArray(FieldEntry[]::new);
+    static FieldEntry[] sorted(List<FieldEntry> entries) {
+        FieldEntry[] all = entries.toArray(new FieldEntry[0]);
         if (all.length > NUMBER) {
             Arrays.sort(all, ORDER);
             return all;

@@ -12,13 +12,13 @@ import io.blockdb.compaction.CompactionOptions;
 import io.blockdb.compaction.CompactionPicker;
 import io.blockdb.compaction.CompactionRun;
 import io.blockdb.db.Options;
+import io.blockdb.db.find.IndexKeys;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.manifest.Version;
 import io.blockdb.memtable.Memtable;
 import io.blockdb.proof.EntryLeaf;
-import io.blockdb.sstable.PageCache;
 import io.blockdb.sstable.SharedSstable;
 import io.blockdb.sstable.Sstable;
 import io.blockdb.sstable.SstableCache;
@@ -32,7 +32,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -48,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * <p>Its entries are never changed. They stand for entries of the ledger, with the same sequence. Whoever reads them
  * checks whether that entry is still the newest of its key.
  *
- * <p>Threading: {@link #add} by one thread at a time; everything else from any thread.
+ * <p>Threading: one {@link FieldStep} at a time adds entries; everything else from any thread.
  */
 public final class FieldIndex implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndex.class);
@@ -64,11 +63,16 @@ public final class FieldIndex implements AutoCloseable {
     /** An unfinished index records after this many entries how far it has come. */
     private static final long ENTRIES_BETWEEN_RECORDS = 1_000_000;
 
+    /** An index gets no memtable larger than this. */
+    private static final long MEMTABLE_MAX = 16 << 20;
+
     private final FileSystem fileSystem;
     private final Path root;
     private final FieldIndexFiles disk;
     private final boolean readOnly;
     private final long diskReserve;
+    private final long memtableMax;
+    private final FieldMemory memory;
     private final Ledger ledger;
     private final Index index;
     private final CompactionPicker picker;
@@ -92,11 +96,26 @@ public final class FieldIndex implements AutoCloseable {
     @GuardedBy("files")
     private boolean closed;
 
+    /** The files that the current step has written. The manifest does not name them yet. */
+    @GuardedBy("files")
+    private final List<SstableInfo> ahead = new ArrayList<>();
+
+    /** Whether an erasure has deleted these files, so that the step must be repeated. */
+    @GuardedBy("files")
+    private boolean aheadLost;
+
+    /** The bytes that {@link #memory} has counted for the memtables; -1 after the close. */
+    @GuardedBy("this")
+    private long counted;
+
     /** Files that are not used any more and could not be deleted. */
     private final Set<Long> undeleted = ConcurrentHashMap.newKeySet();
 
     /** Whether the index got parts of values that can be erased. */
     private volatile boolean salted;
+
+    /** The entries below this sequence were inserted. Only a reader gets ahead of {@link #reached} in this way. */
+    private volatile long inserted;
 
     private volatile LedgerPoint reached;
     private volatile boolean stopping;
@@ -105,7 +124,7 @@ public final class FieldIndex implements AutoCloseable {
             FileSystem fileSystem,
             Path root,
             Options options,
-            PageCache pages,
+            Index keys,
             Ledger ledger,
             Version version,
             long storedAtOpen)
@@ -115,15 +134,19 @@ public final class FieldIndex implements AutoCloseable {
         this.disk = new FieldIndexFiles(fileSystem, root);
         this.readOnly = options.readOnly();
         this.diskReserve = options.diskReserve();
+        this.memtableMax = Math.min(MEMTABLE_MAX, options.memtableSizeLimit());
+        this.memory = keys.fieldMemory();
         this.ledger = ledger;
         this.version = version;
         this.index = new Index(
                 options,
-                new SstableCache(fileSystem, root, pages, options.openSstablesMax()),
+                new SstableCache(fileSystem, root, keys.pages().forAnotherDatabase(), options.openSstablesMax()),
                 null,
                 version,
                 this::deleteFile);
-        CompactionOptions compaction = new CompactionOptions(options.compactionThreshold(), options.sstableSize());
+        // A compaction keeps a hash of each key of the file that it writes, and these keys are short.
+        CompactionOptions compaction = new CompactionOptions(
+                options.compactionThreshold(), Math.min(options.sstableSize(), memory.bufferBytes()));
         this.picker = new CompactionPicker(compaction);
         this.run = new CompactionRun(
                 fileSystem, root, compaction, SstableOptions.DEFAULT, this::newFileNumber, () -> stopping);
@@ -132,16 +155,18 @@ public final class FieldIndex implements AutoCloseable {
                 ? Ledger.GENESIS
                 : FieldIndexFiles.isAhead(recorded, ledger) ? recorded : ledger.pointAt(recorded.blocks());
         this.storedAtOpen = storedAtOpen;
+        memory.count(0, 1);
     }
 
     /**
      * Opens the index in a directory. If its files are missing, damaged or of another history, it begins again.
      *
      * @param root the directory; need not exist
+     * @param keys the index of all keys, whose memory this one shares
      * @param besideWriter whether another process writes. Its index may have more blocks than this ledger shows
      */
     public static FieldIndex open(
-            FileSystem fileSystem, Path root, Options options, PageCache pages, Ledger ledger, boolean besideWriter)
+            FileSystem fileSystem, Path root, Options options, Index keys, Ledger ledger, boolean besideWriter)
             throws IOException {
         FieldIndexFiles disk = new FieldIndexFiles(fileSystem, root);
         Version stored = disk.stored();
@@ -149,7 +174,7 @@ public final class FieldIndex implements AutoCloseable {
         if (!options.readOnly()) {
             found = disk.begin(found);
         }
-        return new FieldIndex(fileSystem, root, options, pages, ledger, found, stored.number());
+        return new FieldIndex(fileSystem, root, options, keys, ledger, found, stored.number());
     }
 
     /** Deletes the files of an index that nobody has open. */
@@ -177,62 +202,131 @@ public final class FieldIndex implements AutoCloseable {
         return reached;
     }
 
-    /**
-     * Adds the entries for a part of the ledger.
-     *
-     * @param erasable whether some of them are of values that can be erased
-     */
-    public void add(List<List<FieldEntry>> lists, boolean erasable, LedgerPoint end) {
-        salted |= erasable;
+    FieldMemory memory() {
+        return memory;
+    }
+
+    boolean isReadOnly() {
+        return readOnly;
+    }
+
+    /** False if the index is being closed, or if a reader has no more memory. */
+    public boolean takesMore() {
+        return !stopping && !(readOnly && memory.isFull());
+    }
+
+    /** Called before the index gets a part of a value that can be erased. */
+    void getsErasable() {
+        salted = true;
+    }
+
+    long inserted() {
+        return inserted;
+    }
+
+    /** Adds entries to the memtable: all that it lacks below a sequence. */
+    void insert(List<FieldEntry> entries, long end) {
         // A memtable takes neighbouring keys many times faster.
-        for (FieldEntry entry : FieldEntry.sorted(lists)) {
+        for (FieldEntry entry : FieldEntry.sorted(entries)) {
             byte[] key = entry.key();
             index.insert(ENTRIES, key, 0, key.length, entry.sequence(), EntryLeaf.KIND_PUT, 0, entry.value(), null);
         }
+        if (index.deadRanges().inUse()) {
+            entries.forEach(entry -> index.deadRanges().inserted(ENTRIES, entry.key(), EntryLeaf.KIND_PUT));
+        }
+        inserted = end;
+        count();
+    }
+
+    /** Records that the index has all entries up to a point. Flushes if the background work does not keep up. */
+    public void reach(LedgerPoint end) throws IOException {
         reached = end;
-        index.blockInserted(end);
+        if (readOnly) {
+            return;
+        }
+        if (index.state().active().memoryBytes() >= Math.min(memtableMax, memory.share())) {
+            index.freeze(end);
+        }
+        if (mustFlush()) {
+            flushFull();
+        }
     }
 
-    /** Whether all entries are in files. */
-    public boolean isFlushed() {
-        IndexState state = index.state();
-        return state.frozen().isEmpty() && state.active().entryCount() == 0;
+    /** Whether the memtables would take too much memory if entries were added now. */
+    boolean mustFlush() {
+        return !readOnly && fullMemtables() > (memory.isTight() ? 0 : 1);
     }
 
-    /**
-     * As {@link #add}, but writes a file at once. This takes half the time for many entries. All earlier entries must be
-     * in files.
-     */
-    public void addFile(List<List<FieldEntry>> lists, boolean erasable, LedgerPoint end) throws IOException {
+    void flushFull() throws IOException {
         synchronized (files) {
-            salted |= erasable;
-            List<SstableInfo> written = write(FieldEntry.sorted(lists));
+            for (IndexState.Frozen next; (next = index.state().oldest()) != null; ) {
+                flush(next);
+            }
+        }
+    }
+
+    private synchronized void count() {
+        if (counted >= 0) {
+            long bytes = index.unflushedBytes();
+            memory.count(bytes - counted, 0);
+            counted = bytes;
+        }
+    }
+
+    /** Writes entries to a file that joins the index with {@link #commitAhead}. */
+    void writeAhead(List<FieldEntry> unsorted) throws IOException {
+        FieldEntry[] entries = FieldEntry.sorted(unsorted);
+        ByteWriter value = new ByteWriter(16);
+        synchronized (files) {
+            prepare(unsorted.stream().mapToLong(FieldEntry::bytes).sum());
+            boolean none = erased.isEmpty();
+            ahead.addAll(write(0, writer -> {
+                for (FieldEntry entry : entries) {
+                    if (none || !erased.contains(entry.sequence())) {
+                        byte[] key = ENTRIES.indexKey(entry.key());
+                        value.clear();
+                        IndexValue.encode(value, EntryLeaf.KIND_PUT, 0, entry.value(), null);
+                        writer.add(key, 0, key.length, entry.sequence(), value.array(), 0, value.size());
+                    }
+                }
+            }));
+        }
+    }
+
+    /** Adds the files of {@link #writeAhead}, which have all entries up to a point. */
+    void commitAhead(LedgerPoint end) throws IOException {
+        synchronized (files) {
+            if (aheadLost) {
+                return;
+            }
+            index.freeze(reached);
+            flushFull();
             ledger.sync();
-            commit(version.afterFlush(written, ledger.ledgerId(), end), null);
+            Version next = version.afterFlush(ahead, ledger.ledgerId(), end);
+            disk.write(next);
+            ahead.clear();
+            version = next;
+            // The new memtable tells cursors that they lack entries, and must not remember ranges.
+            index.adopt(
+                    next,
+                    new IndexState(new Memtable(), List.of(), index.state().tables()));
             reached = end;
             erased.removeIf(sequence -> sequence < end.entries());
         }
     }
 
-    @GuardedBy("files")
-    private List<SstableInfo> write(FieldEntry[] entries) throws IOException {
-        long bytes = 0;
-        for (FieldEntry entry : entries) {
-            bytes += entry.key().length + (long) entry.value().length;
+    /** Deletes the files of {@link #writeAhead} that were not committed. */
+    void dropAhead() {
+        synchronized (files) {
+            ahead.forEach(file -> deleteFile(file.fileNumber()));
+            ahead.clear();
+            aheadLost = false;
         }
-        prepare(bytes);
-        ByteWriter value = new ByteWriter(16);
-        boolean none = erased.isEmpty();
-        return write(0, writer -> {
-            for (FieldEntry entry : entries) {
-                if (none || !erased.contains(entry.sequence())) {
-                    byte[] key = ENTRIES.indexKey(entry.key());
-                    value.clear();
-                    IndexValue.encode(value, EntryLeaf.KIND_PUT, 0, entry.value(), null);
-                    writer.add(key, 0, key.length, entry.sequence(), value.array(), 0, value.size());
-                }
-            }
-        });
+    }
+
+    /** Remembers the outdated entries that a cursor passes. Call this before {@link #cursor}. */
+    public DeadRun deadRun(long visible, long timeMicros) {
+        return new DeadRun(index, index.state().active(), visible, timeMicros, ENTRIES, true);
     }
 
     /** The newest entry of a key with a sequence of at most {@code maxSequence}, or null. */
@@ -322,6 +416,11 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
+    /** Bytes of the memtables. */
+    public long bytesInMemory() {
+        return index.unflushedBytes();
+    }
+
     /** How many full memtables wait to be flushed. */
     public int fullMemtables() {
         return index.state().frozen().size();
@@ -380,6 +479,7 @@ public final class FieldIndex implements AutoCloseable {
         }
         ledger.sync();
         commit(version.afterFlush(written, ledger.ledgerId(), frozen.reached()), frozen);
+        count();
         erased.removeIf(sequence -> sequence < frozen.reached().entries());
     }
 
@@ -479,24 +579,22 @@ public final class FieldIndex implements AutoCloseable {
     /**
      * Removes what the index has of an entry whose value is being erased. When this returns, no file of the index has it.
      *
-     * @param keys the keys of the index that the entry has
+     * @param pairs what the index has for the entry
      */
-    public void erase(long sequence, List<byte[]> keys) throws IOException {
+    public void erase(long sequence, List<IndexKeys.Pair> pairs) throws IOException {
         synchronized (files) {
             if (closed) {
                 throw new IOException(path() + " was deleted or replaced meanwhile");
             }
             erased.add(sequence);
-            Set<SstableInfo> having = new HashSet<>();
-            for (byte[] key : keys) {
-                byte[] whole = ENTRIES.indexKey(key);
-                for (SstableInfo file : version.files()) {
-                    if (file.covers(whole) && has(file, whole, sequence)) {
-                        having.add(file);
-                    }
-                }
+            if (ahead.stream().anyMatch(file -> spans(file, sequence))) {
+                dropAhead();
+                aheadLost = true;
             }
-            for (SstableInfo file : having) {
+            for (SstableInfo file : version.files()) {
+                if (!spans(file, sequence) || !has(file, pairs, sequence)) {
+                    continue;
+                }
                 requireSpace(file.fileSize());
                 try (SharedSstable shared = index.acquire(file);
                         EntryCursor entries = shared.table().cursor()) {
@@ -533,11 +631,23 @@ public final class FieldIndex implements AutoCloseable {
         }
     }
 
-    private boolean has(SstableInfo file, byte[] key, long sequence) throws IOException {
-        try (SharedSstable shared = index.acquire(file)) {
-            IndexHit hit = shared.table().get(key, sequence);
-            return hit != null && hit.sequence() == sequence;
+    private static boolean spans(SstableInfo file, long sequence) {
+        return file.smallestSequence() <= sequence && sequence <= file.largestSequence();
+    }
+
+    private boolean has(SstableInfo file, List<IndexKeys.Pair> pairs, long sequence) throws IOException {
+        for (IndexKeys.Pair pair : pairs) {
+            byte[] key = ENTRIES.indexKey(pair.key());
+            if (file.covers(key)) {
+                try (SharedSstable shared = index.acquire(file)) {
+                    IndexHit hit = shared.table().get(key, sequence);
+                    if (hit != null && hit.sequence() == sequence) {
+                        return true;
+                    }
+                }
+            }
         }
+        return false;
     }
 
     @GuardedBy("files")
@@ -559,11 +669,7 @@ public final class FieldIndex implements AutoCloseable {
         synchronized (files) {
             if (!readOnly) {
                 index.freeze(reached);
-                for (IndexState.Frozen next = index.state().oldest();
-                        next != null;
-                        next = index.state().oldest()) {
-                    flush(next);
-                }
+                flushFull();
                 boolean unused = recordReached();
             }
         }
@@ -581,6 +687,12 @@ public final class FieldIndex implements AutoCloseable {
         synchronized (files) {
             closed = true;
             index.close();
+        }
+        synchronized (this) {
+            if (counted >= 0) {
+                memory.count(-counted, -1);
+                counted = -1;
+            }
         }
     }
 }

@@ -44,6 +44,11 @@ import org.jspecify.annotations.Nullable;
  * thread, without locks: a reader uses the current {@link IndexState}.
  */
 public final class Index implements AutoCloseable {
+    /**
+     * The most memtables that a read-only open fills with missing blocks. A writer with the same settings has fewer that
+     * are not flushed.
+     */
+    public static final int READ_ONLY_MEMTABLES_MAX = 8;
 
     private final Options options;
     private final SstableCache cache;
@@ -51,6 +56,8 @@ public final class Index implements AutoCloseable {
 
     /** Counts the memory that other databases share; null if this one has its own. */
     private final MemtableMemory.@Nullable Use memory;
+
+    private final FieldMemory fields;
 
     private volatile IndexState state;
     private volatile @Nullable Throwable failure;
@@ -91,6 +98,10 @@ public final class Index implements AutoCloseable {
             LongConsumer deleteFile) {
         this.options = options;
         this.memory = memory == null ? null : memory.use();
+        this.fields = memory != null
+                ? memory.fields()
+                : new FieldMemory(options.memtableSizeLimit()
+                        * (options.readOnly() ? READ_ONLY_MEMTABLES_MAX : options.memtablesMax()));
         this.cache = cache;
         this.sstables = new SstableUse(cache, deleteFile);
         synchronized (monitor) {
@@ -119,6 +130,11 @@ public final class Index implements AutoCloseable {
 
     public IndexState state() {
         return state;
+    }
+
+    /** The part of the memtables' memory that the indexes of fields take. */
+    public FieldMemory fieldMemory() {
+        return fields;
     }
 
     /** The erasures to be carried out. */
@@ -178,7 +194,8 @@ public final class Index implements AutoCloseable {
      */
     public void blockInserted(LedgerPoint head) {
         long active = state.active().memoryBytes();
-        boolean full = active >= options.memtableSizeLimit();
+        long limit = options.memtableSizeLimit();
+        boolean full = active >= limit - limit / 4 && active >= limit - fields.used() / options.memtablesMax();
         if (memory != null) {
             memory.set(unflushedBytes());
             full |= memory.isTooLarge(active);
@@ -280,7 +297,7 @@ public final class Index implements AutoCloseable {
     }
 
     /**
-     * Replaces the SSTables by those of a newer version that another process has written.
+     * Replaces the SSTables by those of a newer version whose new entries were never inserted here.
      *
      * @param newest the memtables with all entries that the version lacks, or null to keep the present ones
      */

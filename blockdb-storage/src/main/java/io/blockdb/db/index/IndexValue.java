@@ -107,6 +107,11 @@ public final class IndexValue {
         return expiresAt;
     }
 
+    /** Since when an entry that {@link #hides} its key does so; 0 for a delete. */
+    public long expiredAt() {
+        return isDelete() ? 0 : expiresAt;
+    }
+
     /** Whether the entry has expired at a time. */
     boolean isExpired(long timeMicros) {
         return expiresAt != 0 && expiresAt <= timeMicros;

@@ -14,8 +14,16 @@ public final class MemtableMemory {
     private final AtomicLong used = new AtomicLong();
     private final AtomicInteger databases = new AtomicInteger();
 
-    public MemtableMemory(long bytesMax) {
+    private final FieldMemory fields;
+
+    /** @param fields the part of it that the indexes of fields take */
+    public MemtableMemory(long bytesMax, FieldMemory fields) {
         this.bytesMax = bytesMax;
+        this.fields = fields;
+    }
+
+    public FieldMemory fields() {
+        return fields;
     }
 
     /** Begins to count the memory of a database. */
@@ -39,12 +47,12 @@ public final class MemtableMemory {
 
         /** Whether an active memtable of a size should be flushed to leave room for other databases. */
         boolean isTooLarge(long active) {
-            return used.get() >= bytesMax / 2 && active >= bytesMax / 2 / Math.max(1, databases.get());
+            return used.get() + fields.used() >= bytesMax / 2 && active >= bytesMax / 2 / Math.max(1, databases.get());
         }
 
         /** Whether the databases together use more than the limit. */
         boolean isExceeded() {
-            return used.get() > bytesMax;
+            return used.get() + fields.used() > bytesMax;
         }
 
         /** Ends the count. */

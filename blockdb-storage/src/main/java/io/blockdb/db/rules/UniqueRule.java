@@ -1,5 +1,6 @@
 package io.blockdb.db.rules;
 
+import io.blockdb.base.Hash;
 import io.blockdb.base.KeyText;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Planned;
@@ -10,6 +11,7 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.UniqueIndexes.Claimant;
 import io.blockdb.db.rules.UniqueIndexes.Unique;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -27,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: the committer only. One object serves one proposal.
  */
 final class UniqueRule {
-    /** The most claims of a batch. Bounds the memory that arrays in its values take. */
-    private static final int CLAIMS_MAX = 100_000;
-
     private final Standing standing;
     private final UniqueIndexes stored;
     private final long now;
@@ -130,7 +129,7 @@ final class UniqueRule {
             List<Claim> free = new ArrayList<>(indexes.size());
             for (Unique index : indexes) {
                 for (byte[] bytes : claimsOf(index, number)) {
-                    Claim claim = new Claim(index.sequence(), ByteBuffer.wrap(bytes));
+                    Claim claim = new Claim(index.sequence(), ByteBuffer.wrap(shortened(bytes)));
                     Claimant holder =
                             claimed.containsKey(claim) ? claimed.get(claim) : earlierHolder(index, claim, bytes);
                     if (holder != null) {
@@ -155,11 +154,12 @@ final class UniqueRule {
                                 + " different values for " + named(index) + "; use shorter arrays");
             }
             claims += found.size();
-            if (claims > CLAIMS_MAX) {
+            if (claims > Claims.BATCH_MAX) {
                 throw new RefusedException(
                         Reason.INVALID,
                         List.of(),
-                        "the batch has more than " + CLAIMS_MAX + " values for unique indexes; write smaller batches");
+                        "the batch has more than " + Claims.BATCH_MAX
+                                + " values for unique indexes; write smaller batches");
             }
             return found;
         }
@@ -211,6 +211,11 @@ final class UniqueRule {
                     + index.entry().fields() + " as " + other + ", which " + named(index)
                     + " forbids; choose another value";
         }
+    }
+
+    /** A claim can have 500 bytes. Its hash stands for it in memory. */
+    private static byte[] shortened(byte[] claim) {
+        return claim.length < Hash.LENGTH ? claim : MerkleTree.leafHash(claim).toBytes();
     }
 
     private static String named(Unique index) {

@@ -21,7 +21,8 @@ class MatcherTest {
             + " \"lines\": [{\"sku\": \"x1\", \"count\": 2}, {\"sku\": \"y2\", \"count\": 9}]}";
 
     private static boolean matches(String where, String json) {
-        return new Matcher(FieldRange.parse(where), List.of()).place(json.getBytes(StandardCharsets.UTF_8)) != null;
+        return new Matcher(FieldRange.parse(where), List.of(), done -> {}).place(json.getBytes(StandardCharsets.UTF_8))
+                != null;
     }
 
     @ParameterizedTest
@@ -106,7 +107,7 @@ class MatcherTest {
     }
 
     private static int order(String order, String a, String b) {
-        Matcher matcher = new Matcher(List.of(), SortField.parse(order));
+        Matcher matcher = new Matcher(List.of(), SortField.parse(order), done -> {});
         byte[] first = matcher.place(a.getBytes(StandardCharsets.UTF_8));
         byte[] second = matcher.place(b.getBytes(StandardCharsets.UTF_8));
         return first == null || second == null ? 99 : Integer.signum(Arrays.compareUnsigned(first, second));

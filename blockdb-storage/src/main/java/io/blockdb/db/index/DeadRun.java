@@ -1,10 +1,7 @@
-package io.blockdb.db;
+package io.blockdb.db.index;
 
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
-import io.blockdb.db.index.DeadRanges;
-import io.blockdb.db.index.Index;
-import io.blockdb.db.index.IndexValue;
 import io.blockdb.memtable.Memtable;
 import java.io.Closeable;
 import java.io.IOException;
@@ -17,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time.
  */
-final class DeadRun implements Closeable {
+public final class DeadRun implements Closeable {
     /** The dead ranges are consulted after this many keys, and again after each {@link #ASK_EVERY}. */
     private static final int ASK_FIRST = 4;
 
@@ -31,7 +28,8 @@ final class DeadRun implements Closeable {
 
     private final Index index;
     private final Memtable newestCovered;
-    private final View view;
+    private final long visible;
+    private final long timeMicros;
     private final TableName table;
     private final boolean forward;
 
@@ -49,31 +47,35 @@ final class DeadRun implements Closeable {
 
     /**
      * @param newestCovered the newest memtable that the cursor covers
+     * @param visible the first sequence that the cursor does not see
+     * @param timeMicros the cursor does not see what has expired at this time
      * @param forward whether the cursor moves forward
      */
-    DeadRun(Index index, Memtable newestCovered, View view, TableName table, boolean forward) {
+    public DeadRun(
+            Index index, Memtable newestCovered, long visible, long timeMicros, TableName table, boolean forward) {
         this.index = index;
         this.newestCovered = newestCovered;
-        this.view = view;
+        this.visible = visible;
+        this.timeMicros = timeMicros;
         this.table = table;
         this.forward = forward;
     }
 
-    boolean isForward() {
+    public boolean isForward() {
         return forward;
     }
 
     /**
      * Adds a skipped key.
      *
-     * @param sequence sequence of its newest entry, which the view must see
-     * @param value index value of that entry
+     * @param sequence sequence of the entry that hides the key, which the cursor must see
+     * @param expiredAt when that entry has expired; 0 if it hides the key at any time
      * @return where the cursor must continue with {@link #seek}, or null to continue with the next key
      */
-    byte @Nullable [] add(byte[] key, long sequence, IndexValue value) {
+    public byte @Nullable [] add(byte[] key, long sequence, long expiredAt) {
         if (keys % ASK_EVERY == ASK_FIRST - 1) {
             byte[] indexKey = table.indexKey(key);
-            byte[] edge = index.deadRanges().edge(indexKey, view::seesNoneOf, forward);
+            byte[] edge = index.deadRanges().edge(indexKey, visible, timeMicros, forward);
             if (edge != null) {
                 remember(forward ? indexKey : DeadRanges.behind(indexKey));
                 return begin(edge);
@@ -84,7 +86,7 @@ final class DeadRun implements Closeable {
         last = key;
         keys++;
         newest = Math.max(newest, sequence);
-        expired = Math.max(expired, value.isDelete() ? 0 : value.expiresAt());
+        expired = Math.max(expired, expiredAt);
         if (watch == null && canWatch && keys == KEYS_MIN) {
             return begin(bound(firstKey, !forward));
         }
@@ -120,7 +122,7 @@ final class DeadRun implements Closeable {
     }
 
     /** Moves the entries to the bound that {@link #add} returned. */
-    boolean seek(EntryCursor entries, byte[] bound) throws IOException {
+    public boolean seek(EntryCursor entries, byte[] bound) throws IOException {
         if (!table.isPrefixOf(bound, 0, bound.length)) {
             return false; // After the last key of the table.
         }
@@ -133,7 +135,7 @@ final class DeadRun implements Closeable {
      *
      * @param next the key that the cursor has reached, or null if there is none
      */
-    void end(byte @Nullable [] next) {
+    public void end(byte @Nullable [] next) {
         byte[] lastKey = last;
         if (lastKey != null && watch != null) {
             if (!forward) {

@@ -73,7 +73,7 @@ public final class Shards {
         }
 
         @Override
-        public Commit write(int shard, Share share) throws IOException {
+        Commit write(int shard, Share share) throws IOException {
             return participants.callOnce(shard, participant -> participant.write(share));
         }
 
@@ -137,7 +137,7 @@ public final class Shards {
      * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a batch of one shard
      * that this member holds.
      */
-    public CompletableFuture<Committed> write(WriteBatch batch, Executor answers) throws IOException {
+    CompletableFuture<Committed> write(WriteBatch batch, Executor answers) throws IOException {
         Split split = Split.of(layout(), batch);
         int home = split.home();
         RaftMember member = split.parts().isEmpty() ? replicas.acquire(home) : null;
@@ -157,7 +157,7 @@ public final class Shards {
     }
 
     /** Whether an author has used a request id for a batch with this home. */
-    public boolean knowsRequest(int home, String author, byte[] requestId) throws IOException {
+    boolean knowsRequest(int home, String author, byte[] requestId) throws IOException {
         return router.step(home, shard -> shard.knowsRequest(author, requestId));
     }
 
@@ -165,7 +165,7 @@ public final class Shards {
      * Completes once no committed transaction has yet to write a key into this member's replica, which must be current. A
      * read of that one key is linearizable afterwards.
      */
-    public CompletableFuture<List<Optional<Ending>>> awaitWritten(int shard, TableName table, byte[] key) throws IOException {
+    CompletableFuture<List<Optional<Ending>>> awaitWritten(int shard, TableName table, byte[] key) throws IOException {
         RaftMember member = replicas.held(shard);
         if (member == null) {
             throw new NotServedException("shard " + shard + " has just moved away from this member");
@@ -177,7 +177,7 @@ public final class Shards {
     }
 
     /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */
-    public Commit define(Operation operation, String author) throws IOException {
+    Commit define(Operation operation, String author) throws IOException {
         return new Definitions(router, coordinator, reads).change(operation, author);
     }
 
@@ -186,7 +186,7 @@ public final class Shards {
      *
      * @param id as in {@link Transactions#begin(String)}
      */
-    public ShardTransaction begin(String id, String author, boolean readOnly) throws IOException {
+    ShardTransaction begin(String id, String author, boolean readOnly) throws IOException {
         ShardLedger first =
                 Objects.requireNonNull(replicas.held(0)).openDatabase().shard();
         return new ShardTransaction(
@@ -204,7 +204,7 @@ public final class Shards {
     }
 
     /** Aborts a transaction unless it was committed, and returns how it has ended. All shards must answer. */
-    public Ending settle(String id, String reason) throws IOException {
+    Ending settle(String id, String reason) throws IOException {
         return coordinator.settle(id, reason);
     }
 }

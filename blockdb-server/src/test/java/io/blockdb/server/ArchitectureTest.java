@@ -35,7 +35,7 @@ class ArchitectureTest {
 
     /** The packages in order. Each may use those after it. The first is the root package. */
     private static final List<String> FROM_THE_TOP =
-            List.of("", ".redis", ".http.routes", ".http", ".http.json", ".transactions", ".ledgers", ".feed", ".metrics", ".security", ".node", ".security.tls", ".config");
+            List.of("", ".redis", ".http.routes", ".http", ".http.json", ".net", ".transactions", ".ledgers", ".feed", ".metrics", ".security", ".node", ".security.tls", ".config");
 
     private static final String JSON = "com.fasterxml.jackson.core..";
     private static final String JSON_NAMES = "com.fasterxml.jackson.annotation..";
@@ -43,12 +43,13 @@ class ArchitectureTest {
 
     /** What a face may ask of a node: how it is, and the way to other members. */
     private static final Set<String> OF_NODE_FOR_FACES =
-            Set.of("status", "unready", "stats", "cluster", "nodeId", "leaderId", "openings", "ask", "answerWith");
+            Set.of("status", "unready", "stats", "cluster", "nodeId", "leaderId", "ledgerId", "openings", "ask", "answerWith");
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
             Map.entry("", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft..")),
-            Map.entry(".redis", List.of("org.eclipse.jetty..", "io.blockdb.ledger", "io.blockdb.locks")),
+            Map.entry(".redis", List.of("org.eclipse.jetty..")),
+            Map.entry(".net", List.of("org.eclipse.jetty..")),
             Map.entry(".http.routes", List.of("io.javalin..", "jakarta.servlet..", JSON, "io.blockdb.locks")),
             Map.entry(".http", List.of("io.javalin..", "org.eclipse.jetty..", "jakarta.servlet..", "kotlin..", JSON)),
             Map.entry(".http.json", List.of("com.fasterxml.jackson..")),

@@ -370,7 +370,8 @@ public final class BlockDb implements AutoCloseable {
      * Erases the value of one entry. From now on every read of the value throws {@link ErasedException}, also in older
      * snapshots, and a write-once key accepts no other value. When this returns, the erasure is recorded and durable.
      * The bytes of the value and its salt are overwritten shortly afterwards ({@link #awaitErased}). All proofs stay
-     * valid. Erasing a value again writes nothing, even with another reason.
+     * valid. Erasing a value again writes nothing, even with another reason. In the tables of the Redis protocol, the
+     * revisions that only change the value's expiry are erased with it.
      *
      * @param sequence sequence of the entry, as {@link #history} returns it
      * @param reason why the value is erased, at most 4,096 bytes of UTF-8. It stays in the ledger for good
@@ -379,8 +380,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
         checkOpen();
-        erasing.check(table, key, sequence);
-        return shard.erase(sequence, reason, author);
+        return erasing.erase(this::view, table, key, sequence, some -> shard.erase(some, reason, author));
     }
 
     /**
@@ -392,9 +392,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public void awaitErased(Commit erasure) throws IOException {
         checkOpen();
-        for (int i = 0; i < erasure.entries(); i++) {
-            engine.index().erasures().await(erasure.sequence() + i);
-        }
+        erasing.await(erasure);
     }
 
     /**

@@ -17,7 +17,9 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a caller can do about erasures: check one before it is ordered, list them, and find and delete other copies of
@@ -31,6 +33,15 @@ final class Erasing {
 
     /** Files that an interrupted repair left beside a segment. */
     private static final Pattern LEFT_OVER = Pattern.compile("[0-9]{10}\\.seg\\..+");
+
+    /** The tables of the Redis protocol, where a change of the expiry writes the value again. */
+    private static final Pattern WITH_COPIES = Pattern.compile("redis(-[0-9]{1,2})?");
+
+    /** An erasure names its key and its reason. So many always fit into one batch. */
+    private static final int AT_ONCE = 40;
+
+    private static final int PAGE_REVISIONS = 1_000;
+    private static final int PAGE_BYTES = 1 << 20;
 
     private final Engine engine;
     private final DataDirectory directory;
@@ -48,7 +59,7 @@ final class Erasing {
      * Refuses an erasure unless the entry belongs to the given key. Naming the entry twice, by sequence and by key,
      * guards against typing errors.
      */
-    void check(TableName table, byte[] key, long sequence) throws IOException {
+    private void check(TableName table, byte[] key, long sequence) throws IOException {
         if (table.isSystem()) {
             throw refuse(
                     "table '" + table + "' is BlockDB's own; its values are erased when they are replaced or revoked");
@@ -66,6 +77,84 @@ final class Erasing {
             throw refuse("the entry with sequence " + sequence + " belongs to another key of table '" + table
                     + "'; nothing was erased");
         }
+    }
+
+    /** Records the erasure of some entries as one batch. */
+    interface Recorder {
+        Commit erase(List<Long> sequences) throws IOException;
+    }
+
+    /** As {@link BlockDb#erase}. */
+    Commit erase(Supplier<View> views, TableName table, byte[] key, long sequence, Recorder recorder) throws IOException {
+        check(table, key, sequence);
+        byte[] value = copiedValue(views.get(), table, key, sequence);
+        Copies copies = () -> value == null ? List.of() : copies(views.get(), table, key, sequence, value);
+        // The copies go first, so a repetition after a crash still knows the value. Others may be written meanwhile.
+        eraseAll(copies, recorder);
+        Commit erasure = recorder.erase(List.of(sequence));
+        eraseAll(copies, recorder);
+        return erasure;
+    }
+
+    private interface Copies {
+        List<Long> left() throws IOException;
+    }
+
+    private void eraseAll(Copies copies, Recorder recorder) throws IOException {
+        for (List<Long> left = copies.left(); !left.isEmpty(); left = copies.left()) {
+            List<Commit> erasures = new ArrayList<>();
+            for (int from = 0; from < left.size(); from += AT_ONCE) {
+                erasures.add(recorder.erase(left.subList(from, Math.min(left.size(), from + AT_ONCE))));
+            }
+            for (Commit erasure : erasures) {
+                await(erasure);
+            }
+        }
+    }
+
+    /** As {@link BlockDb#awaitErased}. */
+    void await(Commit erasure) throws IOException {
+        for (int i = 0; i < erasure.entries(); i++) {
+            engine.index().erasures().await(erasure.sequence() + i);
+        }
+    }
+
+    /** The value of an entry if it can be erased and other entries may be copies of it; otherwise null. */
+    private byte @Nullable [] copiedValue(View view, TableName table, byte[] key, long sequence) throws IOException {
+        List<Revision> first = WITH_COPIES.matcher(table.toString()).matches()
+                        && leaf(lastBlock.of(sequence), sequence).saltLength() > 0
+                ? view.history(table, key, sequence, 1, 0).revisions()
+                : List.of();
+        return first.isEmpty() ? null : first.get(0).value();
+    }
+
+    /**
+     * The copies of a value that can still be erased. A revision is a copy of the one before it if both have the same
+     * value, and one of them expires.
+     */
+    private List<Long> copies(View view, TableName table, byte[] key, long sequence, byte[] value) throws IOException {
+        List<Long> run = new ArrayList<>();
+        boolean expiring = false;
+        for (long from = 0; from >= 0; ) {
+            HistoryPage page = view.history(table, key, from, PAGE_REVISIONS, PAGE_BYTES);
+            for (Revision revision : page.revisions()) {
+                long each = revision.sequence();
+                boolean present = Arrays.equals(revision.value(), value);
+                boolean same = present || revision.state() == Revision.State.ERASED;
+                if (!same || !(expiring || revision.expiresAt() != 0)) {
+                    if (each > sequence) {
+                        return run;
+                    }
+                    run.clear();
+                }
+                if (present && each != sequence && leaf(lastBlock.of(each), each).saltLength() > 0) {
+                    run.add(each);
+                }
+                expiring = same && revision.expiresAt() != 0;
+            }
+            from = page.next();
+        }
+        return run;
     }
 
     private static RefusedException refuse(String message) {

@@ -172,14 +172,19 @@ public final class ShardLedger {
     }
 
     /**
-     * Erases a value, and its intention if a part has written it. Waits for open parts that read or write its key.
+     * Erases values of one key, and the intention of each that a part has written. Waits for open parts that read or write its key.
      *
      * @throws LockedException if such a part does not end in time
      */
-    Commit erase(long sequence, String reason, String author) throws IOException {
-        Operation value = new Operation.Erase(sequence, reason);
-        long first = firstCopyOf(sequence);
-        List<Operation> all = first == sequence ? List.of(value) : List.of(value, new Operation.Erase(first, reason));
+    Commit erase(List<Long> sequences, String reason, String author) throws IOException {
+        List<Operation> all = new ArrayList<>();
+        for (long sequence : sequences) {
+            all.add(new Operation.Erase(sequence, reason));
+            long first = firstCopyOf(sequence);
+            if (first != sequence) {
+                all.add(new Operation.Erase(first, reason));
+            }
+        }
         for (int attempt = 1; ; attempt++) {
             try {
                 return writes.system(all, author);

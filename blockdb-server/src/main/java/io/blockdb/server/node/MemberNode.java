@@ -1,10 +1,6 @@
 package io.blockdb.server.node;
 
-import io.blockdb.base.TableName;
-import io.blockdb.db.Commit;
-import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
-import io.blockdb.db.TablePolicy;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.RaftMember;
@@ -174,34 +170,9 @@ public final class MemberNode extends ReplicaNode {
         return HealthSurvey.of(fresh || recent.isEmpty() ? held.members() : recent);
     }
 
-    @Override
-    public Commit createTable(TableName table, TablePolicy policy, boolean erasable, String author) throws IOException {
-        return shards == null
-                ? super.createTable(table, policy, erasable, author)
-                : shards.writable().define(new Operation.CreateTable(table, policy, erasable), author);
-    }
 
-    @Override
-    public Commit alterTable(TableName table, boolean erasable, String author) throws IOException {
-        return shards == null
-                ? super.alterTable(table, erasable, author)
-                : shards.writable().define(new Operation.AlterTable(table, erasable), author);
-    }
 
-    @Override
-    public Commit createIndex(TableName table, String name, String fields, boolean unique, String author)
-            throws IOException {
-        return shards == null
-                ? super.createIndex(table, name, fields, unique, author)
-                : shards.writable().define(new Operation.CreateIndex(table, name, fields, unique), author);
-    }
 
-    @Override
-    public Commit deleteIndex(TableName table, String name, String author) throws IOException {
-        return shards == null
-                ? super.deleteIndex(table, name, author)
-                : shards.all().define(new Operation.DeleteIndex(table, name), author);
-    }
 
     @Override
     @Nullable

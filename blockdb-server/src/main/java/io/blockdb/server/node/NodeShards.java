@@ -136,11 +136,6 @@ public final class NodeShards {
         return store;
     }
 
-    /** As {@link #all}, for a write: fails if the disk of this member is nearly full. */
-    public Shards writable() throws IOException {
-        member.disk().check();
-        return all();
-    }
 
     /**
      * This member's replica of one shard, as a node with one ledger. It is unavailable while the member holds none. Do not write

@@ -73,7 +73,7 @@ public final class Shards {
         }
 
         @Override
-        Commit write(int shard, Share share) throws IOException {
+        public Commit write(int shard, Share share) throws IOException {
             return participants.callOnce(shard, participant -> participant.write(share));
         }
 

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.blockdb.raft.calls.Calls;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.testing.Together;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -15,6 +15,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DatabaseInUseException;
 import io.blockdb.db.OpeningCancelledException;
+import io.blockdb.db.Operation.CreateTable;
 import io.blockdb.db.Options;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
@@ -342,7 +343,7 @@ class EmbeddedNodeTest {
                 String.valueOf(full.getMessage()).contains("writes are refused below 104,857,600"), full::getMessage);
         assertThrows(
                 DiskFullException.class,
-                () -> node.store().define(new Operation.CreateTable(TableName.of("t"), TablePolicy.VERSIONED, false), ""));
+                () -> node.store().define(new CreateTable(TableName.of("t"), TablePolicy.VERSIONED, false), ""));
         assertTrue(node.status().readable());
         assertThere("a");
         disk.setUsable(101 << 20);

@@ -193,12 +193,12 @@ public final class OpenTransactions implements AutoCloseable {
 
     /** The transaction if it is open, or null. */
     private @Nullable OpenTransaction open(Guard guard, String id) throws IOException {
+        BlockDb unused = node.database(); // Without one, nothing can be said.
         OpenTransaction held = open.get(id);
         if (held == null) {
             return null;
         }
         checkOwner(guard, held.author, id);
-        BlockDb unused = node.database();
         if (held.openings != node.openings()) {
             abort(held, "the database was reopened");
             return null;

@@ -18,7 +18,6 @@ import io.blockdb.server.http.routes.VerifyResource;
 import io.blockdb.server.node.UnavailableException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.reflect.Constructor;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -454,7 +453,7 @@ class OpenApiAnswersTest {
     private void failures(TrialServer server) throws Exception {
         broken(server);
         IOException cause = new IOException("the disk did not answer");
-        server.fail(made(OutcomeUnknownException.class, Throwable.class, cause), true);
+        server.fail(new OutcomeUnknownException("the sync failed", cause), true);
         asking.everywhere(504, request -> request);
         server.fail(new DiskFullException("/var/lib/blockdb", 1, 2, 3), true);
         asking.everywhere(507, request -> request);
@@ -592,10 +591,4 @@ class OpenApiAnswersTest {
         ask("revokeToken").with("token_id", made.field("token_id")).expect(200);
     }
 
-    /** Creates an exception whose constructor is not public. */
-    private static <T> T made(Class<T> type, Class<?> parameter, Object argument) throws ReflectiveOperationException {
-        Constructor<T> constructor = type.getDeclaredConstructor(parameter);
-        constructor.setAccessible(true);
-        return constructor.newInstance(argument);
-    }
 }

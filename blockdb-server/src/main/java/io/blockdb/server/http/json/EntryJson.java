@@ -57,10 +57,13 @@ public final class EntryJson {
         Revision revision = entry.revision();
         ByteText shown = wanted.able(revision.key(), revision.value());
         bytes(json, "key", revision.key(), shown);
+        bytes(json, "value", revision.value(), shown);
         bytes(json, "data", revision.value(), shown);
+        json.writeStringField("encoding", shown.label());
         json.writeStringField("table", revision.table().toString());
         json.writeStringField("ledger_id", entry.ledger());
-        fields(json, entry, shown);
+        origin(json, entry);
+        rest(json, entry);
     }
 
     /** Writes an entry of a listing. Returns the length of its key and value. */
@@ -70,7 +73,10 @@ public final class EntryJson {
         ByteText shown = wanted.able(key, value);
         json.writeStartObject();
         bytes(json, "key", key, shown);
-        fields(json, entry, shown);
+        bytes(json, "value", value, shown);
+        json.writeStringField("encoding", shown.label());
+        origin(json, entry);
+        rest(json, entry);
         json.writeEndObject();
         return key.length + (value == null ? 0L : value.length);
     }
@@ -86,21 +92,33 @@ public final class EntryJson {
 
     /** Writes an entry of a history. */
     public static void past(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+        Revision revision = entry.revision();
+        ByteText shown = wanted.able(revision.value(), null);
         json.writeStartObject();
-        json.writeStringField("kind", entry.revision().state() == Revision.State.DELETED ? "delete" : "put");
-        fields(json, entry, wanted.able(entry.revision().value(), null));
+        origin(json, entry);
+        json.writeStringField("kind", revision.state() == Revision.State.DELETED ? "delete" : "put");
+        bytes(json, "value", revision.value(), shown);
+        json.writeStringField("encoding", shown.label());
+        rest(json, entry);
         json.writeEndObject();
     }
 
-    private static void fields(JsonGenerator json, Entry entry, ByteText shown) throws IOException {
-        Revision revision = entry.revision();
-        bytes(json, "value", revision.value(), shown);
-        json.writeStringField("encoding", shown.label());
-        if (revision.sequence() >= 0) {
-            json.writeNumberField("sequence_number", revision.sequence());
+    private static void origin(JsonGenerator json, Entry entry) throws IOException {
+        if (entry.revision().sequence() >= 0) {
+            json.writeNumberField("sequence_number", entry.revision().sequence());
         }
         if (entry.place() != null) {
             place(json, entry.place());
+        }
+    }
+
+    private static void rest(JsonGenerator json, Entry entry) throws IOException {
+        Revision revision = entry.revision();
+        if (revision.expiresAt() != 0) {
+            json.writeNumberField("expires_at", revision.expiresAt());
+        }
+        if (revision.state() == Revision.State.ERASED) {
+            json.writeNumberField("erasure_sequence", revision.erasureSequence());
         }
         Entry.Author author = entry.author();
         if (author != null) {
@@ -108,12 +126,6 @@ public final class EntryJson {
             if (author.name() != null) {
                 json.writeStringField("author_name", author.name());
             }
-        }
-        if (revision.expiresAt() != 0) {
-            json.writeNumberField("expires_at", revision.expiresAt());
-        }
-        if (revision.state() == Revision.State.ERASED) {
-            json.writeNumberField("erasure_sequence", revision.erasureSequence());
         }
     }
 

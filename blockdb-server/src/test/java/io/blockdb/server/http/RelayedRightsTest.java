@@ -23,17 +23,15 @@ final class RelayedRightsTest {
     void theHolderOfTheShardChecksTheCaller(@TempDir Path temp) throws Exception {
         String adminId;
         String admin;
+        String readerId;
         String reader;
         try (BlockDb db = BlockDb.open(temp.resolve("node0"), Options.defaults())) {
             adminId = db.principals()
                     .add("ada", List.of(new Grant(Role.ADMIN, null)), "")
                     .id();
             admin = token(db, adminId);
-            reader = token(
-                    db,
-                    db.principals()
-                            .add("rex", List.of(new Grant(Role.READER, TableName.of("open"))), "")
-                            .id());
+            readerId = db.principals().add("rex", List.of(new Grant(Role.READER, TableName.of("open"))), "").id();
+            reader = token(db, readerId);
         }
         try (ShardedServers cluster =
                 new ShardedServers(temp, 4, Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true"))) {
@@ -61,7 +59,29 @@ final class RelayedRightsTest {
                 }
             }
             assertEquals(403, member.get("/api/v1/scan?table=_parts", admin).status());
+            transactions(member, reader, admin);
+            assertEquals(200, cluster.member(0).send("DELETE", "/api/v1/auth/principals/" + readerId, "", admin).status());
+            for (int shard = 0; shard < 4; shard++) {
+                String path = "/api/v1/get/" + cluster.key("open", "k", shard) + "?table=open";
+                assertEquals(401, member.get(path, reader).status(), path);
+            }
         }
+    }
+
+    /** The leader has the transaction, and refuses as this member would. A reader's questions add no entries. */
+    private static void transactions(RunningServer member, String reader, String admin) throws IOException {
+        String outcomes = "/api/v1/scan?table=_tx&count=true";
+        Object before = field(member.get(outcomes, admin), "count");
+        String path = "/api/v1/tx/" + field(member.post("/api/v1/tx", "", reader), "tx_id");
+        assertEquals(403, member.post(path + "/get", "{\"table\":\"closed\",\"key\":\"k\"}", reader).status());
+        assertEquals(200, member.post(path + "/scan", "{\"table\":\"open\"}", reader).status());
+        assertEquals(200, member.post(path + "/commit", "", reader).status());
+        assertEquals("aborted", field(member.get("/api/v1/tx/made-up~" + "0".repeat(32), reader), "state"));
+        assertEquals(before, field(member.get(outcomes, admin), "count"));
+    }
+
+    private static Object field(RunningServer.Answer answer, String name) {
+        return JsonTree.object(JsonTree.parse(answer.body())).get(name);
     }
 
     private static String token(BlockDb db, String principal) throws IOException {

@@ -98,7 +98,7 @@ final class TrialServer implements AutoCloseable {
                         return new NodeStatus(state(thrown), "it was told to fail");
                     }
                     if (thrown != null
-                            && (writesOnly ? WRITES.contains(method.getName()) : fails(method.getName(), thrown))) {
+                            && (writesOnly ? writes(method.getName()) : fails(method.getName(), thrown))) {
                         throw thrown;
                     }
                     if (changesMembers && MEMBERSHIP.contains(method.getName())) {
@@ -140,6 +140,12 @@ final class TrialServer implements AutoCloseable {
         return thrown instanceof UnavailableException
                 ? NodeStatus.State.STARTING
                 : thrown instanceof DiskFullException ? NodeStatus.State.DISK_FULL : NodeStatus.State.READ_ONLY;
+    }
+
+    /** Deleting an index needs no room, so its only call is for the database. */
+    private static boolean writes(String method) {
+        return WRITES.contains(method)
+                || StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("define")));
     }
 
     private static boolean fails(String method, Throwable thrown) {

@@ -21,6 +21,7 @@ import io.blockdb.server.security.Gate;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -99,7 +100,7 @@ final class TrialServer implements AutoCloseable {
                     }
                     if (thrown != null
                             && (writesOnly ? writes(method.getName()) : fails(method.getName(), thrown))) {
-                        throw thrown;
+                        throw writesOnly && method.getName().equals("database") ? new UncheckedIOException((IOException) thrown) : thrown;
                     }
                     if (changesMembers && MEMBERSHIP.contains(method.getName())) {
                         return null;

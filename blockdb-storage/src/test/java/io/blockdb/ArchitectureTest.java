@@ -1,5 +1,7 @@
 package io.blockdb;
 
+import io.blockdb.base.Internal;
+import java.util.TreeMap;
 import static com.tngtech.archunit.core.domain.JavaModifier.PUBLIC;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -57,7 +59,9 @@ class ArchitectureTest {
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
     private static final List<String> PARTS_OF_DB =
-            List.of("format", "find", "index", "rules", "signing", "audit", "copies");
+            List.of("format", "find", "index", "rules", "signing", "audit", "copies", "state", "open", "search", "commit");
+
+    private static final int CLASSES_OF_PACKAGE_MAX = 55;
 
     /** For each package, the third-party packages that it may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
@@ -102,7 +106,7 @@ class ArchitectureTest {
     }
 
     /**
-     * The engine and the opening code use all parts, and the parts use value types from the same package. No class may
+     * {@code BlockDb} and its neighbours use all parts, and the parts use value types from the same package. No class may
      * belong to both groups.
      */
     @Test
@@ -111,6 +115,55 @@ class ArchitectureTest {
             Set<String> packages =
                     circle.stream().map(JavaClass::getPackageName).collect(Collectors.toSet());
             assertEquals(1, packages.size(), () -> "classes that depend on one another: " + circle);
+        }
+    }
+
+    /** A transaction and its maker need one another by their released methods. */
+    @Test
+    void classesOfTheDatabaseFormNoCircles() {
+        Set<Set<String>> circles = Circles.among(CLASSES).stream()
+                .filter(circle -> circle.iterator().next().getPackageName().startsWith("io.blockdb.db"))
+                .map(circle -> circle.stream().map(ArchitectureTest::fileOf).collect(Collectors.toSet()))
+                .filter(files -> files.size() > 1)
+                .collect(Collectors.toSet());
+        assertEquals(Set.of(Set.of("Transaction", "TransactionBody", "Transactions", "TransactionScan")), circles);
+    }
+
+    private static String fileOf(JavaClass type) {
+        return type.getName().substring(type.getPackageName().length() + 1).replaceFirst("\\$.*", "");
+    }
+
+    private static Stream<JavaClass> topLevelClasses() {
+        return CLASSES.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"));
+    }
+
+    @Test
+    void theDatabaseKeepsItsPrivateClassesInItsParts() {
+        assertEquals(
+                List.of(),
+                topLevelClasses()
+                        .filter(type -> type.getPackageName().equals("io.blockdb.db"))
+                        .filter(type -> !type.getModifiers().contains(PUBLIC))
+                        .map(JavaClass::getSimpleName)
+                        .toList());
+    }
+
+    /** Package {@code db} has more, because its released types cannot move. */
+    @Test
+    void packagesAreSmall() {
+        Map<String, Long> sizes = topLevelClasses()
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, TreeMap::new, Collectors.counting()));
+        sizes.remove("io.blockdb.db");
+        sizes.values().removeIf(size -> size <= CLASSES_OF_PACKAGE_MAX);
+        assertEquals(Map.of(), sizes, "packages of more than " + CLASSES_OF_PACKAGE_MAX + " classes");
+    }
+
+    @Test
+    void internalTypesAreHiddenFromTheJavadoc() throws IOException {
+        for (JavaClass type : topLevelClasses().toList()) {
+            String source = Files.readString(Path.of("src/main/java", type.getName().replace('.', '/') + ".java"));
+            assertEquals(type.isAnnotatedWith(Internal.class), source.contains("\n * @hidden\n"), type.getName());
         }
     }
 

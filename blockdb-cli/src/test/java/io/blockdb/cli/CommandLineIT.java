@@ -159,7 +159,7 @@ final class CommandLineIT {
         for (String log : List.of("data.version", "data.help")) {
             assertTrue(
                     Files.readAllLines(temp.resolve(log)).stream()
-                            .noneMatch(line -> line.contains(" io.blockdb.db.Opener")
+                            .noneMatch(line -> line.contains(" io.blockdb.db.open.Opener")
                                     || line.contains(" io.blockdb.cli.PutCommand ")),
                     log);
         }

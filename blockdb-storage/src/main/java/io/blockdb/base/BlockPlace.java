@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param segment number of the segment, from 1
  * @param offset offset of its frame in the segment, in bytes
+ * @hidden
  */
+@Internal
 public record BlockPlace(long segment, long offset) {
     /** Written by hand for the same reason as {@link LedgerPoint#equals}. */
     @Override

@@ -12,7 +12,10 @@ import java.util.Arrays;
  * the offset of the part, so that reading past the end throws a {@link CorruptionException} with the location.
  *
  * <p>Threading: one thread at a time.
+ *
+ * @hidden
  */
+@Internal
 public final class ByteReader {
     private static final VarHandle SHORT = MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);

@@ -11,7 +11,10 @@ import java.util.Arrays;
  * Writes big-endian numbers and byte strings into a growing array. Meant to be reused: {@link #clear} keeps the array.
  *
  * <p>Threading: one thread at a time.
+ *
+ * @hidden
  */
+@Internal
 public final class ByteWriter {
     private static final VarHandle SHORT = MethodHandles.byteArrayViewVarHandle(short[].class, ByteOrder.BIG_ENDIAN);
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);

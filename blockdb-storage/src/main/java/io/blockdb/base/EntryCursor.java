@@ -12,7 +12,10 @@ import java.io.IOException;
  * Callers must not modify them, and must not use them after the cursor moves or is closed.
  *
  * <p>Threading: one thread at a time.
+ *
+ * @hidden
  */
+@Internal
 public interface EntryCursor extends Closeable {
     /** Whether the cursor is at an entry. */
     boolean valid();

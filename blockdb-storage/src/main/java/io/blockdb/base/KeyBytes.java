@@ -8,7 +8,10 @@ import java.util.Arrays;
 /**
  * Compares and copies keys, eight bytes at a time. Most keys are short, and then this is faster than {@link Arrays},
  * which calls a routine of the JVM.
+ *
+ * @hidden
  */
+@Internal
 public final class KeyBytes {
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param timestamp timestamp of the previous block in microseconds, 0 if there is none
  * @param position consensus position of the previous block, or {@link Position#NONE}
  * @param place where the next frame begins
+ * @hidden
  */
+@Internal
 public record LedgerPoint(
         long blocks, long entries, Hash lastHash, long timestamp, Position position, BlockPlace place) {
     /** Bytes that {@link #encode} writes. */

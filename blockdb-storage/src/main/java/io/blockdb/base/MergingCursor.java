@@ -17,7 +17,10 @@ import java.util.List;
  * <p>After an {@link IOException} the cursor is at no entry. The caller may try to seek again.
  *
  * <p>Threading: one thread at a time.
+ *
+ * @hidden
  */
+@Internal
 public final class MergingCursor implements EntryCursor {
     private final EntryCursor[] children;
     private final EntryCursor[] heap;

@@ -6,7 +6,10 @@ import java.util.HexFormat;
 /**
  * The position of a proposal in the consensus log that orders proposals: 32 opaque bytes, which the ledger stores in
  * the frame of the block and does not hash. All zeros mean no position, as in an embedded database. Immutable.
+ *
+ * @hidden
  */
+@Internal
 public final class Position {
     /** Length in bytes. */
     public static final int LENGTH = 32;

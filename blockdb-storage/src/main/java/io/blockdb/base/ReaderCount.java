@@ -12,7 +12,10 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * writes to its stripe before it reads the flag, and the closing thread writes the flag before it reads the stripes.
  *
  * <p>Threading: any thread; a reader may leave on another thread than it entered on.
+ *
+ * @hidden
  */
+@Internal
 public final class ReaderCount {
     private static final int STRIPES = 16;
     /** Distance between stripes in longs: 128 bytes, because a processor may fetch two cache lines at once. */

@@ -1,10 +1,16 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One shard, as a backup of all shards reads it. Each call may reach another replica, and may be repeated. */
+/**
+ * One shard, as a backup of all shards reads it. Each call may reach another replica, and may be repeated.
+ *
+ * @hidden
+ */
+@Internal
 public interface BackupSource {
     /**
      * What proves the blocks of a backup.

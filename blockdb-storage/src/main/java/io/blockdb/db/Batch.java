@@ -1,5 +1,7 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
+import io.blockdb.ledger.HashingAhead;
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
@@ -21,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * thread, which relieves the committer.
  *
  * <p>Threading: one thread creates and prepares a batch, then hands it to the committer.
+ *
+ * @hidden
  */
+@Internal
 public final class Batch {
     /** The most puts and deletes in one batch. */
     public static final int OPERATIONS_MAX = 10_000;
@@ -56,8 +61,6 @@ public final class Batch {
     private final List<Condition> conditions;
     private @Nullable BlockEntry @Nullable [] prepared;
     private final long blockBytes;
-    /** How long {@link #prepare(Timings)} took; 0 if it was not measured. */
-    private long preparingNanos;
 
     /** Creates a batch without conditions. As {@link #Batch(String, List, List, byte[], List)}. */
     public Batch(String author, List<Operation> operations, List<byte[]> salts, byte @Nullable [] requestId) {
@@ -216,13 +219,8 @@ public final class Batch {
         return key.length;
     }
 
-    /** The most entries that the batch can add to a block. */
-    int blockEntries() {
-        return operations.size() + (requestId == null ? 0 : 1);
-    }
-
     /** The most bytes of leaf data and values that the batch can add to a block. */
-    long blockBytes() {
+    public long blockBytes() {
         return blockBytes;
     }
 
@@ -255,18 +253,6 @@ public final class Batch {
                     ? e
                     : new IllegalArgumentException("operation " + number + ": " + e.getMessage(), e);
         }
-    }
-
-    /** As {@link #prepare()}, and records the time it took. */
-    Batch prepare(Timings timings) {
-        long begin = timings.now();
-        prepare();
-        preparingNanos = timings.record(Timings.Stage.HASH, begin) - begin;
-        return this;
-    }
-
-    long preparingNanos() {
-        return preparingNanos;
     }
 
     private @Nullable BlockEntry prepare(Operation operation, byte[] salt, boolean joined) {

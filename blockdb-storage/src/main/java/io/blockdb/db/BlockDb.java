@@ -1,5 +1,20 @@
 package io.blockdb.db;
 
+import io.blockdb.db.state.StatsReader;
+import io.blockdb.db.open.Opener;
+import io.blockdb.db.state.View;
+import io.blockdb.db.search.UniqueLookup;
+import io.blockdb.db.commit.Founding;
+import io.blockdb.db.commit.LocalReplication;
+import io.blockdb.db.state.Views;
+import io.blockdb.db.state.BlockInfos;
+import io.blockdb.db.commit.StoppedMember;
+import io.blockdb.db.state.Erasing;
+import io.blockdb.db.search.FieldIndexes;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.commit.Writes;
+import io.blockdb.db.commit.Appender;
+import io.blockdb.db.search.FieldIndexVerifier;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.audit.Scrubber;
@@ -63,7 +78,8 @@ public final class BlockDb implements AutoCloseable {
     private final Options options;
     private final Environment.Clock clock;
     private final Engine engine;
-    private final OpenLedger open;
+    private final LedgerState state;
+    private final Appender appender;
     private final @Nullable IndexMaintenance maintenance;
     private final Writes writes;
     private final Scrubber scrubber;
@@ -78,26 +94,31 @@ public final class BlockDb implements AutoCloseable {
     private final List<String> recoveryNotes;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private BlockDb(DataDirectory directory, Options options, Opener.Opened opened, @Nullable Replication replication) {
+    private BlockDb(
+            DataDirectory directory,
+            Options options,
+            Opener.Opened opened,
+            Function<Appender, @Nullable Replication> replicating) {
         this.directory = directory;
         this.options = options;
         this.clock = options.environment().clock();
-        this.engine = opened.engine();
+        this.state = opened.state();
         this.maintenance = opened.maintenance();
         this.recoveryNotes = List.copyOf(opened.notes());
-        this.writes = new Writes(engine, options, replication);
-        this.open = new EngineLedger(engine);
-        this.scrubber = new Scrubber(directory, options, open);
-        this.signing = new Signing(directory, options, open, operations -> writes.system(operations, ""), replication);
-        this.blocks = new BlockInfos(engine);
-        this.views = new Views(engine, clock, blocks);
-        this.transactions = new Transactions(views::snapshot, engine.catalog(), writes, engine.timings());
-        this.shard = new ShardLedger(engine, views, writes);
-        this.erasing = new Erasing(engine, directory, options.environment().fileSystem());
-        this.fieldIndexes = new FieldIndexes(directory, options, engine);
-        engine.begin(fieldIndexes);
-        fieldIndexes.published();
-        this.figures = new StatsReader(directory, options, engine, maintenance, recoveryNotes);
+        this.fieldIndexes = new FieldIndexes(directory, options, state);
+        this.appender = new Appender(state, new UniqueLookup(state, fieldIndexes));
+        this.engine = new Engine(state, appender);
+        Replication replication = replicating.apply(appender);
+        this.writes = new Writes(state, fieldIndexes, options, replication);
+        this.scrubber = new Scrubber(directory, options, state);
+        this.signing = new Signing(directory, options, state, operations -> writes.system(operations, ""), replication);
+        this.blocks = new BlockInfos(state);
+        this.views = new Views(state, clock, blocks);
+        this.transactions = new Transactions(this::present, state.catalog(), writes, state.timings());
+        this.shard = new ShardLedger(state, views, writes);
+        this.erasing = new Erasing(state, directory, options.environment().fileSystem());
+        fieldIndexes.begin();
+        this.figures = new StatsReader(directory, options, state, maintenance, recoveryNotes);
     }
 
     /**
@@ -119,14 +140,14 @@ public final class BlockDb implements AutoCloseable {
                 ? new StoppedMember(directory)
                 : null;
         BlockDb database =
-                open(directory, options, engine -> member != null ? member : new LocalReplication(engine, options));
-        if (database.engine.head() == null && !options.readOnly()) {
+                open(directory, options, appender -> member != null ? member : new LocalReplication(appender, options));
+        if (database.state.head() == null && !options.readOnly()) {
             if (member != null) {
                 try (database) {
                     throw member.refusal();
                 }
             }
-            new Founding(database.directory, options, database.engine).runOrClose(database);
+            new Founding(database.directory, options, database.appender).runOrClose(database::close);
         }
         return database;
     }
@@ -144,7 +165,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException as {@link #open}
      */
     public static BlockDb openMember(Path directory, Options options, Replication replication) throws IOException {
-        return open(directory, options, engine -> replication);
+        return open(directory, options, appender -> replication);
     }
 
     /**
@@ -154,24 +175,37 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException as {@link #open}
      */
     public static BlockDb openMember(Path directory, Options options) throws IOException {
-        return open(directory, options, engine -> null);
+        return open(directory, options, appender -> null);
     }
 
-    private static BlockDb open(Path directory, Options options, Function<Engine, @Nullable Replication> replication)
+    private static BlockDb open(Path directory, Options options, Function<Appender, @Nullable Replication> replication)
             throws IOException {
         FileSystem files = options.environment().fileSystem();
         DataDirectory data = options.readOnly()
                 ? DataDirectory.openBesideWriter(files, directory)
                 : DataDirectory.open(files, directory, false, options.createIfMissing());
         try {
-            Opener.Opened opened = new Opener(data, options).open();
-            BlockDb database = new BlockDb(data, options, opened, replication.apply(opened.engine()));
+            Opener.Opened opened = opener(data, options).open();
+            BlockDb database = new BlockDb(data, options, opened, replication);
             database.scrubber.start();
             return database;
         } catch (IOException | RuntimeException | Error e) {
             data.closeAfter(e);
             throw e;
         }
+    }
+
+    private static Opener opener(DataDirectory directory, Options options) {
+        Resources resources = options.resources();
+        return new Opener(
+                directory,
+                options,
+                resources == null ? null : resources.shared(),
+                () -> OpeningCancelledException.throwIf(options.openingCancelled()));
+    }
+
+    private static LedgerState openToVerify(DataDirectory directory, Options options) throws IOException {
+        return opener(directory, options.withReadOnly(true)).open().state();
     }
 
     // ---- Writing
@@ -258,7 +292,7 @@ public final class BlockDb implements AutoCloseable {
      * epoch. The lifetime starts at the clock's time or at the newest block's, whichever is later.
      */
     public long expiryAfter(Duration lifetime) {
-        return Math.max(clock.micros(), engine.published().timestamp()) + lifetime.toNanos() / 1_000;
+        return Math.max(clock.micros(), state.published().timestamp()) + lifetime.toNanos() / 1_000;
     }
 
     /**
@@ -319,7 +353,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        return fieldIndexes.create(writes, new Operation.CreateIndex(table, name, fields, false), author);
+        return writes.createIndex(new Operation.CreateIndex(table, name, fields, false), author);
     }
 
     /**
@@ -330,7 +364,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createUniqueIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        return fieldIndexes.create(writes, new Operation.CreateIndex(table, name, fields, true), author);
+        return writes.createIndex(new Operation.CreateIndex(table, name, fields, true), author);
     }
 
     /**
@@ -361,7 +395,7 @@ public final class BlockDb implements AutoCloseable {
 
     /** The principals that may use the database over a network, and their credentials. */
     public Principals principals() {
-        return new Principals(this::view, engine, writes, options.environment());
+        return new Principals(this::view, state, writes, options.environment());
     }
 
     // ---- Erasing
@@ -393,7 +427,7 @@ public final class BlockDb implements AutoCloseable {
     public void awaitErased(Commit erasure) throws IOException {
         checkOpen();
         for (int i = 0; i < erasure.entries(); i++) {
-            engine.index().erasures().await(erasure.sequence() + i);
+            state.index().erasures().await(erasure.sequence() + i);
         }
     }
 
@@ -447,7 +481,7 @@ public final class BlockDb implements AutoCloseable {
 
     /** A cursor over the present keys of a table. The caller closes it. */
     public Cursor cursor(TableName table, KeyRange range) throws IOException {
-        return view().cursor(table, range);
+        return new Cursor(view().cursor(table, range));
     }
 
     /** Every revision of a key, newest first, including deletes and expired entries. */
@@ -467,7 +501,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public boolean refresh() throws IOException {
         checkOpen();
-        return engine.refresh();
+        return state.refresh();
     }
 
     /**
@@ -481,7 +515,7 @@ public final class BlockDb implements AutoCloseable {
     /** A snapshot of the database as it is now. */
     public Snapshot snapshot() {
         checkOpen();
-        return views.snapshot();
+        return present();
     }
 
     /**
@@ -492,7 +526,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Snapshot snapshotAt(long height) throws IOException {
         checkOpen();
-        return views.at(height);
+        return new Snapshot(views.at(height), fieldIndexes);
     }
 
     /**
@@ -504,7 +538,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Snapshot snapshotAtTime(long micros) throws IOException {
         checkOpen();
-        return views.atTime(micros);
+        return new Snapshot(views.atTime(micros), fieldIndexes);
     }
 
     /**
@@ -515,7 +549,11 @@ public final class BlockDb implements AutoCloseable {
      */
     public Snapshot snapshotAtSequence(long entries) throws IOException {
         checkOpen();
-        return views.atSequence(entries);
+        return new Snapshot(views.atSequence(entries), fieldIndexes);
+    }
+
+    private Snapshot present() {
+        return new Snapshot(views.present(), fieldIndexes);
     }
 
     private View view() {
@@ -568,7 +606,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public LedgerEntries ledgerEntries(long end) throws IOException {
         checkOpen();
-        return LedgerEntries.of(engine, end, clock);
+        return LedgerEntries.of(state, end, clock);
     }
 
     /** The deterministic core, for callers that apply their own proposals. */
@@ -736,9 +774,9 @@ public final class BlockDb implements AutoCloseable {
     public VerifyReport verify(VerifyScope scope, VerifyProgress progress) throws IOException {
         checkOpen();
         VerifyReport report = Verifier.open(
-                        directory, options, open, Opener::openIndex, scope, progress, System::nanoTime)
+                        directory, options, state, BlockDb::openToVerify, scope, progress, System::nanoTime)
                 .runWhile(this::checkOpen);
-        return new FieldIndexVerifier(engine, options).addTo(report, scope);
+        return new FieldIndexVerifier(state, fieldIndexes, options).addTo(report, scope);
     }
 
     /**
@@ -756,7 +794,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public static VerifyReport verify(Path directory, Options options, VerifyScope scope, VerifyProgress progress)
             throws IOException {
-        return FieldIndexVerifier.verifyClosed(directory, options, scope, progress);
+        return FieldIndexVerifier.verifyClosed(directory, options, BlockDb::openToVerify, scope, progress);
     }
 
     // ---- Copies
@@ -786,11 +824,11 @@ public final class BlockDb implements AutoCloseable {
     /** What a member of a cluster with shards needs for a backup of all of them. */
     public ShardBackups shardBackups() {
         checkOpen();
-        return new ShardBackups(directory.root(), options, open, signing);
+        return new ShardBackups(directory.root(), options, state, signing);
     }
 
     private BackupReport copyTo(Path target, BackupOptions how, CopyProgress progress) throws IOException {
-        return new Backup(directory, options, open, how, progress).run(target, signing::checkpoint, signing::newest);
+        return new Backup(directory, options, state, how, progress).run(target, signing::checkpoint, signing::newest);
     }
 
     /**
@@ -804,7 +842,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public long exportProofs(Checkpoint checkpoint, OutputStream out, CopyProgress progress) throws IOException {
         checkOpen();
-        return new ProofExport(open, out, progress).run(checkpoint, keys());
+        return new ProofExport(state, out, progress).run(checkpoint, keys());
     }
 
     // ---- Closing
@@ -829,18 +867,18 @@ public final class BlockDb implements AutoCloseable {
         scrubber.close();
         signing.stop();
         writes.close();
-        Index index = engine.index();
+        Index index = state.index();
         try (directory;
                 index) {
             try {
                 signing.signAtClose();
                 if (maintenance != null) {
-                    maintenance.close(engine.hasFailed());
+                    maintenance.close(state.hasFailed());
                 }
             } finally {
                 // The maintenance removes erased values from the indexes until it ends.
                 fieldIndexes.close();
-                engine.ledger().close();
+                state.ledger().close();
             }
         }
     }

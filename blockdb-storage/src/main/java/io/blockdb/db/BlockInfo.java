@@ -15,13 +15,4 @@ import io.blockdb.proof.BlockHeader;
  */
 public record BlockInfo(
         long height, Hash hash, Hash previousHash, long firstSequence, long entryCount, long timestamp) {
-    static BlockInfo of(BlockHeader header) {
-        return new BlockInfo(
-                header.height(),
-                header.hash(),
-                header.previousHash(),
-                header.firstSequence(),
-                header.entryCount(),
-                header.timestamp());
-    }
 }

@@ -28,10 +28,7 @@ public record Clocks(long time, long machine, long newestBlock) {
 
     /** Reads the clocks. */
     public static Clocks now(long newestBlock) {
-        return read(Environment.system().clock(), newestBlock);
-    }
-
-    private static Clocks read(Environment.Clock clock, long newestBlock) {
+        Environment.Clock clock = Environment.system().clock();
         long time = clock.micros();
         return new Clocks(time, time + clock.jumpMicros(), newestBlock);
     }
@@ -72,21 +69,5 @@ public record Clocks(long time, long machine, long newestBlock) {
     public String difference() {
         return "it says " + TimeText.instant(time) + ", and the newest block is from " + TimeText.instant(newestBlock)
                 + ", " + TimeText.length(newestBlock - time) + (newestBlock > time ? " later" : " earlier");
-    }
-
-    /** Notes for a user who opens a database for writing: a problem, or a very long pause. */
-    static List<String> notes(Options options, @Nullable LedgerPoint head) {
-        if (head == null || options.readOnly()) {
-            return List.of();
-        }
-        Clocks clocks = read(options.environment().clock(), head.timestamp());
-        String problem = clocks.problem();
-        if (problem != null) {
-            return List.of(problem);
-        }
-        return clocks.isLongPause()
-                ? List.of("The clock is ahead, or nothing was written for more than a year: " + clocks.difference()
-                        + ". If the clock is ahead, set it before anything is written: blocks cannot be dated back.")
-                : List.of();
     }
 }

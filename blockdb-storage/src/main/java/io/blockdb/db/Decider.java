@@ -1,9 +1,15 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import java.io.IOException;
 import java.util.List;
 
-/** Decides the batches of one proposal, in order. The engine writes what it accepts. */
+/**
+ * Decides the batches of one proposal, in order. The engine writes what it accepts.
+ *
+ * @hidden
+ */
+@Internal
 public interface Decider {
     /** The result for one operation. */
     sealed interface Finding {

@@ -1,6 +1,12 @@
 package io.blockdb.db;
 
-/** The decision about a batch, made before the block is written. */
+import io.blockdb.base.Internal;
+/**
+ * The decision about a batch, made before the block is written.
+ *
+ * @hidden
+ */
+@Internal
 public sealed interface Decision {
     /**
      * The batch adds entries.

@@ -1,5 +1,8 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.commit.Appender;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.base.IndexHit;
@@ -40,98 +43,31 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: all methods may be called from any thread. {@link #apply}, {@link #appendVerified} and {@link #publish}
  * exclude each other.
+ *
+ * @hidden
  */
+@Internal
 public final class Engine {
-    private final Ledger ledger;
-    private final Index index;
-    private final BlockIndexer indexer;
-    private final Catalog catalog;
-    private final LastBlock lastBlock;
-    private final OpenParts openParts;
-    private final boolean readOnly;
-    private final Timings timings;
-    private final Lock commitLock;
+    private final LedgerState state;
+    private final Appender appender;
 
-    private final Publication publication;
-    private final UniqueLookup unique = new UniqueLookup(this);
-
-    /** Changed under {@link #commitLock}. */
-    private volatile int level;
-
-    private volatile @Nullable FieldIndexes fieldIndexes;
-
-    /** Held while syncing, so that {@link #syncedPosition} never decreases. */
-    private final Object syncLock = new Object();
-
-    private final @Nullable CorruptionException damage;
-
-    private volatile @Nullable LedgerId ledgerId;
-    private volatile Position appliedPosition;
-    private volatile Position syncedPosition;
-    private volatile @Nullable Throwable failure;
-    private volatile boolean stopped;
-
-    /** Null if the database is open for writing. */
-    private volatile @Nullable Follower follower;
-
-    /**
-     * @param seen the end of what readers see
-     * @param damage where the ledger is damaged; null if it is whole or open for writing
-     */
-    Engine(
-            Ledger ledger,
-            Index index,
-            Catalog catalog,
-            int level,
-            @Nullable LedgerId ledgerId,
-            boolean readOnly,
-            Timings timings,
-            @Nullable LedgerPoint seen,
-            @Nullable CorruptionException damage) {
-        this.ledger = ledger;
-        this.index = index;
-        this.indexer = new BlockIndexer(index, ledger);
-        this.commitLock = index.commitLock();
-        this.catalog = catalog;
-        this.lastBlock = new LastBlock(ledger);
-        this.openParts = new OpenParts(index, ledger);
-        this.level = level;
-        this.ledgerId = ledgerId;
-        this.readOnly = readOnly;
-        this.timings = timings;
-        LedgerPoint head = ledger.head();
-        this.appliedPosition = head == null ? Position.NONE : head.position();
-        this.syncedPosition = appliedPosition;
-        this.publication = new Publication(index, seen);
-        this.damage = damage;
+    Engine(LedgerState state, Appender appender) {
+        this.state = state;
+        this.appender = appender;
     }
 
-    /** Begins the background work that needs the whole database: erasing, and the indexes of fields. */
-    void begin(FieldIndexes indexes) {
-        fieldIndexes = indexes;
-        index.erasures().begins(() -> published().entries(), indexes::erase);
-        index.wake();
-    }
-
-    /** The indexes of fields, or null if the database is only open to be verified. */
-    @Nullable
-    FieldIndexes fieldIndexes() {
-        return fieldIndexes;
-    }
-
-    /** The level of the rules. */
-    int level() {
-        return level;
+    LedgerState state() {
+        return state;
     }
 
     /** The ledger's id, or null if the ledger has no block yet. */
     public @Nullable LedgerId ledgerId() {
-        return ledgerId;
+        return state.ledgerId();
     }
 
     /** The end of the last block that was applied, or null if the ledger has no block yet. */
     public @Nullable LedgerPoint head() {
-        return ledger.head();
+        return state.head();
     }
 
     /**
@@ -139,12 +75,12 @@ public final class Engine {
      * Do not apply proposals at or before this position again.
      */
     public Position appliedPosition() {
-        return appliedPosition;
+        return state.appliedPosition();
     }
 
     /** Position up to which the effects of all proposals survive a power failure. */
     public Position syncedPosition() {
-        return syncedPosition;
+        return state.syncedPosition();
     }
 
     /**
@@ -192,82 +128,7 @@ public final class Engine {
      *     returns true
      */
     public Applied apply(Proposal proposal) throws IOException {
-        return change(() -> applyLocked(proposal));
-    }
-
-    /** Runs a change as the committer. Blocks and fails as {@link #apply} does. */
-    <T> T change(LedgerChange<T> change) throws IOException {
-        index.room().await();
-        LedgerPoint before = null;
-        commitLock.lock();
-        try {
-            before = ledger.head();
-            checkWritable();
-            return change.run();
-        } catch (DiskFullException | ReadOnlyException e) {
-            throw e;
-        } catch (NotBegunException e) {
-            throw new ReadOnlyException(
-                    "the database accepts no writes now; each write tries again: " + e.getMessage(), e);
-        } catch (IOException e) {
-            failUnlessUnchanged(before, e);
-            throw e;
-        } catch (RuntimeException | Error e) {
-            fail(e);
-            throw e;
-        } finally {
-            commitLock.unlock();
-        }
-    }
-
-    /** An append that wrote nothing leaves the engine usable. */
-    private void failUnlessUnchanged(@Nullable LedgerPoint before, IOException cause) {
-        if (ledger.failure() != null || !Objects.equals(before, ledger.head())) {
-            fail(cause);
-        }
-    }
-
-    private Applied applyLocked(Proposal proposal) throws IOException {
-        long begin = timings.now();
-        LedgerPoint before = ledger.head();
-        ProposedBlock block = new ProposedBlock(
-                proposal,
-                before,
-                ledgerId,
-                new Standing(index, before == null ? null : ledger, lastBlock, before == null ? 0 : before.entries()));
-        BatchDecider decider = block.decide(catalog, unique, openParts, level);
-        timings.record(Timings.Stage.DECIDE, begin);
-        // Read before the append: a read that fails must change nothing.
-        List<@Nullable BlockHeader> earlier = block.earlierBlocks(lastBlock);
-        Ledger.Appended appended = null;
-        if (!block.planned().isEmpty()) {
-            appended = append(block, proposal.position());
-            ledgerId = appended.header().ledgerId();
-            decider.tablesChanged().forEach(catalog::put);
-            level = decider.level();
-            if (level >= ShardsTable.LEVEL) {
-                openParts.remember(headAfterAppend().entries(), decider.openParts());
-            }
-        }
-        appliedPosition = proposal.position();
-        publication.add(proposal.position(), ledger.head());
-        return new Applied(Outcomes.of(block.decisions(), earlier, appended), appended == null ? null : ledger.head());
-    }
-
-    private Ledger.Appended append(ProposedBlock block, Position position) throws IOException {
-        long begin = timings.now();
-        List<BlockEntry> entries = block.entries();
-        ledger.keepFree(index.unflushedBytes());
-        Ledger.Appended appended = ledger.append(block.header(entries), entries, position);
-        begin = timings.record(Timings.Stage.WRITE, begin);
-        indexer.add(block.planned(), appended, entries);
-        index.blockInserted(headAfterAppend());
-        timings.record(Timings.Stage.INDEX, begin);
-        return appended;
-    }
-
-    private LedgerPoint headAfterAppend() {
-        return Objects.requireNonNull(ledger.head(), "a ledger without a head after an append");
+        return appender.apply(proposal);
     }
 
     /**
@@ -285,45 +146,7 @@ public final class Engine {
      * @throws IOException if writing failed. If {@link #hasFailed} returns false, nothing was changed
      */
     public void appendVerified(LedgerBlock block) throws IOException {
-        index.room().await();
-        commitLock.lock();
-        try {
-            checkWritable();
-            LedgerPoint before = ledger.head();
-            VerifiedBlock verified =
-                    VerifiedBlock.of(block, before == null ? Ledger.GENESIS : before, ledgerId, catalog, level);
-            appendChecked(verified);
-        } finally {
-            commitLock.unlock();
-        }
-    }
-
-    private void appendChecked(VerifiedBlock verified) throws IOException {
-        LedgerPoint before = ledger.head();
-        try {
-            ledger.keepFree(index.unflushedBytes());
-            long begin = timings.now();
-            Ledger.Appended appended = ledger.append(verified.header(), verified.entries(), verified.position());
-            begin = timings.record(Timings.Stage.WRITE, begin);
-            insert(verified, appended);
-            timings.record(Timings.Stage.INDEX, begin);
-        } catch (IOException e) {
-            failUnlessUnchanged(before, e);
-            throw e;
-        } catch (RuntimeException | Error e) {
-            fail(e);
-            throw e;
-        }
-    }
-
-    private void insert(VerifiedBlock block, Ledger.Appended appended) {
-        indexer.add(block, appended);
-        index.blockInserted(headAfterAppend());
-        ledgerId = block.header().ledgerId();
-        block.tablesChanged().forEach(catalog::put);
-        level = block.level();
-        appliedPosition = block.position();
-        publication.add(block.position(), headAfterAppend());
+        appender.appendVerified(block);
     }
 
     /**
@@ -336,47 +159,7 @@ public final class Engine {
      * @throws IllegalArgumentException if no applied, unpublished proposal has that position; nothing was changed
      */
     public void publish(Position position) {
-        commitLock.lock();
-        try {
-            publication.publish(position);
-        } finally {
-            commitLock.unlock();
-        }
-    }
-
-    /** Makes all applied proposals visible to readers. */
-    void publishAll() {
-        commitLock.lock();
-        try {
-            publication.publishAll(ledger.head());
-        } finally {
-            commitLock.unlock();
-        }
-    }
-
-    /** Sets what moves a read-only database to the present. */
-    void follow(Follower writer) {
-        follower = writer;
-    }
-
-    /** As {@link BlockDb#refresh}. */
-    boolean refresh() throws IOException {
-        Follower behind = follower;
-        return behind != null && behind.refresh();
-    }
-
-    /** Shows readers the ledger up to a point that another process has written and that the index contains. */
-    void publishFollowed(LedgerPoint head, int newLevel) throws IOException {
-        commitLock.lock();
-        try {
-            ledgerId = ledger.ledgerId();
-            level = newLevel;
-            appliedPosition = head.position();
-            syncedPosition = head.position();
-            publication.publishAll(head);
-        } finally {
-            commitLock.unlock();
-        }
+        state.publish(position);
     }
 
     /**
@@ -384,26 +167,7 @@ public final class Engine {
      * all.
      */
     public ErasedValues erasedValues() {
-        if (!index.isReadable()) {
-            return new ScannedErasures(ledger);
-        }
-        ErasedValues known = sequence -> index.erasures().any() && erasedBy(sequence, Long.MAX_VALUE) >= 0;
-        return follower == null ? known : new FollowedErasures(this, known);
-    }
-
-    /**
-     * Sequence of the entry that erased a value, or -1. Considers only entries with a sequence of at most {@code
-     * maxSequence}.
-     */
-    long erasedBy(long sequence, long maxSequence) throws IOException {
-        IndexHit hit = index.get(SystemTables.ERASURES, SystemTables.erasureKey(sequence), maxSequence);
-        return hit == null ? -1 : hit.sequence();
-    }
-
-    /** The damage after the part of the ledger that readers see, or null. */
-    @Nullable
-    CorruptionException damage() {
-        return damage;
+        return state.erasedValues();
     }
 
     /**
@@ -411,29 +175,17 @@ public final class Engine {
      * nobody can say that one does not exist.
      */
     public void requireWhole() throws CorruptionException {
-        CorruptionException behind = damage;
-        if (behind != null) {
-            throw View.unreadable(behind);
-        }
+        state.requireWhole();
     }
 
     /** Whether {@link #requireWhole} returns normally. */
     public boolean isWhole() {
-        return damage == null;
-    }
-
-    Publication publication() {
-        return publication;
+        return state.isWhole();
     }
 
     /** Number of blocks that readers see. */
     public long publishedBlocks() {
-        return publication.published().blocks();
-    }
-
-    /** The end of what readers see. */
-    Publication.Published published() {
-        return publication.published();
+        return state.published().blocks();
     }
 
     /**
@@ -442,18 +194,7 @@ public final class Engine {
      * @throws IOException if the sync failed; the engine then accepts no more proposals
      */
     public void sync() throws IOException {
-        long begin = timings.now();
-        synchronized (syncLock) {
-            Position position = appliedPosition;
-            try {
-                ledger.sync();
-            } catch (IOException | RuntimeException | Error e) {
-                fail(e);
-                throw e;
-            }
-            syncedPosition = position;
-        }
-        timings.record(Timings.Stage.SYNC, begin);
+        state.sync();
     }
 
     /**
@@ -461,7 +202,7 @@ public final class Engine {
      * system, which takes a few microseconds.
      */
     public long writableBytes() throws IOException {
-        return ledger.writableBytes(index.unflushedBytes());
+        return state.writableBytes();
     }
 
     /**
@@ -472,22 +213,22 @@ public final class Engine {
      * @param height at most the number of blocks
      */
     public LedgerCursor blocksFrom(long height) throws IOException {
-        return ledger.blocksFrom(ledger.pointAt(height), erasedValues());
+        return state.blocksFrom(height);
     }
 
     /** Whether the ledger has entries that erase values. */
     public boolean hasErasures() {
-        return index.erasures().any();
+        return state.index().erasures().any();
     }
 
     /** Sequence of the newest entry that erases a value, of those applied since the database was opened; -1 for none. */
     public long newestErasure() {
-        return index.erasures().newest();
+        return state.index().erasures().newest();
     }
 
     /** Number of erased values that are not overwritten yet. */
     public long pendingErasures() {
-        return index.erasures().pending();
+        return state.index().erasures().pending();
     }
 
     /**
@@ -496,12 +237,12 @@ public final class Engine {
      * @param erasure sequence of the entry that erases the value
      */
     public boolean isOverwritten(long erasure) {
-        return published().entries() > erasure && !index.erasures().isPending(erasure);
+        return state.published().entries() > erasure && !state.index().erasures().isPending(erasure);
     }
 
     /** The point before the block of a height, at most behind the head. */
     public LedgerPoint pointAt(long height) throws IOException {
-        return ledger.pointAt(height);
+        return state.ledger().pointAt(height);
     }
 
     /**
@@ -510,34 +251,7 @@ public final class Engine {
      * @throws IllegalArgumentException if the ledger has fewer
      */
     public Hash rootAt(long blocks) throws IOException {
-        return ledger.tree().rootAt(blocks);
-    }
-
-    Index index() {
-        return index;
-    }
-
-    Ledger ledger() {
-        return ledger;
-    }
-
-    OpenParts openParts() {
-        return openParts;
-    }
-
-    Catalog catalog() {
-        return catalog;
-    }
-
-    Timings timings() {
-        return timings;
-    }
-
-    /** Keeps the first failure. The engine accepts no writes after it. */
-    void fail(Throwable cause) {
-        if (failure == null) {
-            failure = cause;
-        }
+        return state.ledger().tree().rootAt(blocks);
     }
 
     /**
@@ -545,7 +259,7 @@ public final class Engine {
      * opened again.
      */
     public boolean hasFailed() {
-        return failure != null;
+        return state.hasFailed();
     }
 
     /**
@@ -553,8 +267,7 @@ public final class Engine {
      * index. Null if it does.
      */
     public @Nullable Throwable writeFailure() {
-        Throwable cause = failure;
-        return cause != null ? cause : index.failure();
+        return state.writeFailure();
     }
 
     /**
@@ -562,38 +275,6 @@ public final class Engine {
      * working until the index must be flushed. While the ledger tree is broken, there are no proofs.
      */
     public @Nullable String upkeepProblem() {
-        IOException tree = readOnly ? null : ledger.tree().failure();
-        String problem = index.problem();
-        return tree == null || problem != null
-                ? problem
-                : "there are no proofs until the ledger tree is rebuilt: " + tree.getMessage();
-    }
-
-    /** Accepts no more proposals because the database is being closed. Waits for a proposal that is being applied. */
-    void stop() {
-        stopped = true;
-        index.stopWaiting();
-        commitLock.lock();
-        try {
-            publication.stop();
-        } finally {
-            commitLock.unlock();
-        }
-    }
-
-    void checkWritable() throws ReadOnlyException {
-        if (readOnly) {
-            throw new ReadOnlyException("the database was opened read-only", null);
-        }
-        if (stopped) {
-            throw new ReadOnlyException("the database was closed", null);
-        }
-        Throwable cause = writeFailure();
-        if (cause != null) {
-            throw new ReadOnlyException(
-                    "the database accepts no more writes because one failed: " + cause.getMessage()
-                            + "; close it and open it again",
-                    cause);
-        }
+        return state.upkeepProblem();
     }
 }

@@ -1,5 +1,7 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.ledger.LedgerBlock;
@@ -13,18 +15,21 @@ import org.jspecify.annotations.Nullable;
  * last published block the reader can be asked again, and returns blocks that were published meanwhile.
  *
  * <p>Threading: one thread at a time; others may write meanwhile.
+ *
+ * @hidden
  */
+@Internal
 public final class FeedReader implements Closeable {
     /** From this many blocks on, a large read window is worth its cost. */
     private static final int MANY_BLOCKS = 16;
 
-    private final Engine engine;
+    private final LedgerState state;
     private LedgerPoint point;
     private @Nullable LedgerCursor cursor;
 
     /** @param start a point of the ledger; everything before it is published */
-    FeedReader(Engine engine, LedgerPoint start) {
-        this.engine = engine;
+    FeedReader(LedgerState state, LedgerPoint start) {
+        this.state = state;
         this.point = start;
     }
 
@@ -44,7 +49,7 @@ public final class FeedReader implements Closeable {
      * @throws io.blockdb.base.CorruptionException if the block is damaged, or does not follow the previous one
      */
     public @Nullable LedgerBlock next() throws IOException {
-        long behind = engine.published().blocks() - point.blocks();
+        long behind = state.published().blocks() - point.blocks();
         if (behind <= 0) {
             close();
             return null;
@@ -53,7 +58,7 @@ public final class FeedReader implements Closeable {
         LedgerBlock block = current == null ? null : current.next();
         if (current == null || block == null) {
             close();
-            current = engine.ledger().blocksFrom(point, engine.erasedValues());
+            current = state.ledger().blocksFrom(point, state.erasedValues());
             cursor = behind < MANY_BLOCKS ? current.fewBlocks() : current;
             block = current.next();
         }

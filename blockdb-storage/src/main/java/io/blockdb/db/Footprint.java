@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
@@ -17,7 +18,10 @@ import java.util.stream.Collectors;
  * The keys that a batch writes, and the keys and ranges that it reads. All are {@link TableName#indexKey index keys}.
  *
  * <p>Threading: one thread fills it; afterwards any thread may read it.
+ *
+ * @hidden
  */
+@Internal
 public final class Footprint {
     private final NavigableSet<byte[]> written = new TreeSet<>(Arrays::compareUnsigned);
     private final List<Range> read = new ArrayList<>();

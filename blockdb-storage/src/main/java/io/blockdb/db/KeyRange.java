@@ -38,18 +38,6 @@ public record KeyRange(byte @Nullable [] from, byte @Nullable [] to) {
 
     /** Whether a key is in the range. */
     public boolean contains(byte[] key) {
-        return beginsAtOrBefore(key, 0, key.length) && endsBehind(key, 0, key.length);
-    }
-
-    /** Whether a key is before the upper bound. */
-    boolean endsBehind(byte[] array, int offset, int length) {
-        byte[] end = to;
-        return end == null || Arrays.compareUnsigned(array, offset, offset + length, end, 0, end.length) < 0;
-    }
-
-    /** Whether a key is at or after the lower bound. */
-    boolean beginsAtOrBefore(byte[] array, int offset, int length) {
-        byte[] start = from;
-        return start == null || Arrays.compareUnsigned(array, offset, offset + length, start, 0, start.length) >= 0;
+        return (from == null || Arrays.compareUnsigned(key, from) >= 0) && (to == null || Arrays.compareUnsigned(key, to) < 0);
     }
 }

@@ -1,5 +1,7 @@
 package io.blockdb.db;
 
+import io.blockdb.db.state.Publication;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
@@ -32,13 +34,13 @@ public final class LedgerEntries implements Closeable {
     private int index;
 
     /** As {@link BlockDb#ledgerEntries}. */
-    static LedgerEntries of(Engine engine, long end, Environment.Clock clock) throws IOException {
-        Publication.Published seen = engine.published();
+    static LedgerEntries of(LedgerState state, long end, Environment.Clock clock) throws IOException {
+        Publication.Published seen = state.published();
         return new LedgerEntries(
-                engine.blocksFrom(0),
+                state.blocksFrom(0),
                 Math.min(end, seen.entries()),
                 clock.micros(),
-                end > seen.entries() ? engine.damage() : null);
+                end > seen.entries() ? state.damage() : null);
     }
 
     /** @param damage where the ledger is damaged, if the caller asked for entries after the damage; else null */

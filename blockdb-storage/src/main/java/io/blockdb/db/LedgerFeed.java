@@ -1,5 +1,9 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.Publication;
+import io.blockdb.db.state.View;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
@@ -15,35 +19,38 @@ import org.jspecify.annotations.Nullable;
  * operating system's cache.
  *
  * <p>Threading: any thread. After the database is closed, reading throws an {@link IOException}.
+ *
+ * @hidden
  */
+@Internal
 public final class LedgerFeed {
-    private final Engine engine;
+    private final LedgerState state;
 
     /** The feed of an open database. */
     public LedgerFeed(Engine engine) {
-        this.engine = engine;
+        this.state = engine.state();
     }
 
     /** The ledger's id, or null if the ledger has no block yet. */
     public @Nullable LedgerId ledgerId() {
-        return engine.ledgerId();
+        return state.ledgerId();
     }
 
     /** Number of published entries, which is the sequence of the next one. */
     public long entries() {
-        return engine.published().entries();
+        return state.published().entries();
     }
 
     /**
      * Calls {@code bell} after each publication, in the committing thread. The callback must neither block nor throw.
      */
     public void addBell(Runnable bell) {
-        engine.publication().addListener(bell);
+        state.publication().addListener(bell);
     }
 
     /** Stops notifying this listener. A notification may still be in progress. */
     public void removeBell(Runnable bell) {
-        engine.publication().removeListener(bell);
+        state.publication().removeListener(bell);
     }
 
     /**
@@ -53,19 +60,19 @@ public final class LedgerFeed {
      * @throws IllegalArgumentException if the sequence is greater
      */
     public FeedReader reader(long sequence) throws IOException {
-        Publication.Published seen = engine.published();
+        Publication.Published seen = state.published();
         if (sequence < 0 || sequence > seen.entries()) {
             throw new IllegalArgumentException(
                     "entry " + sequence + " is not published: the ledger ends before entry " + seen.entries());
         }
         LedgerPoint start = sequence == seen.entries()
-                ? engine.ledger().pointAt(seen.blocks())
-                : engine.ledger()
-                        .pointAt(engine.ledger()
+                ? state.ledger().pointAt(seen.blocks())
+                : state.ledger()
+                        .pointAt(state.ledger()
                                 .bodyOfSequence(sequence)
                                 .header()
                                 .height());
-        return new FeedReader(engine, start);
+        return new FeedReader(state, start);
     }
 
     /**
@@ -74,7 +81,7 @@ public final class LedgerFeed {
      * @throws IllegalArgumentException if the entry is not in the ledger
      */
     public Hash blockHash(long sequence) throws IOException {
-        return engine.ledger().bodyOfSequence(sequence).hash();
+        return state.ledger().bodyOfSequence(sequence).hash();
     }
 
     /**
@@ -82,12 +89,12 @@ public final class LedgerFeed {
      * if there are more than {@code max}, or if the index cannot be read.
      */
     public long @Nullable [] sequences(TableName table, byte[] key, long from, long end, int max) throws IOException {
-        if (!engine.index().isReadable()) {
+        if (!state.index().isReadable()) {
             return null;
         }
         long[] descending = new long[16];
         int count = 0;
-        try (EntryCursor cursor = engine.index().cursor(table)) {
+        try (EntryCursor cursor = state.index().cursor(table)) {
             for (boolean there = end > from && cursor.seek(key, end - 1); there; there = cursor.next()) {
                 if (cursor.sequence() < from || !View.isAt(cursor, key)) {
                     break;
@@ -108,7 +115,7 @@ public final class LedgerFeed {
 
     /** Sequence of the entry in {@code _erasures} that erased the value of an entry, or -1. */
     public long erasedBy(long sequence) throws IOException {
-        return engine.index().isReadable() ? engine.erasedBy(sequence, Long.MAX_VALUE) : -1;
+        return state.index().isReadable() ? state.erasedBy(sequence, Long.MAX_VALUE) : -1;
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 
@@ -14,7 +15,9 @@ import io.blockdb.base.LedgerId;
  * @param oldestOpen the lowest such sequence of all parts that were open then, this one included
  * @param digest Merkle root of the leaf data that the part writes if the transaction commits
  * @param keys what it reads and writes
+ * @hidden
  */
+@Internal
 public record OpenPart(
         String transaction,
         LedgerId home,

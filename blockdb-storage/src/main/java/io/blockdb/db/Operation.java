@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.PasswordHash;
@@ -14,7 +15,12 @@ import io.blockdb.proof.VerifierKey;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** One operation of a batch. Clients use puts and deletes; the other operations write to system tables. */
+/**
+ * One operation of a batch. Clients use puts and deletes; the other operations write to system tables.
+ *
+ * @hidden
+ */
+@Internal
 public sealed interface Operation {
     /**
      * Puts a key.

@@ -1,6 +1,12 @@
 package io.blockdb.db;
 
-/** The result of one batch of a proposal. */
+import io.blockdb.base.Internal;
+/**
+ * The result of one batch of a proposal.
+ *
+ * @hidden
+ */
+@Internal
 public sealed interface Outcome {
     /**
      * The batch is in the ledger.

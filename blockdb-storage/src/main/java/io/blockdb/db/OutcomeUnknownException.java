@@ -18,11 +18,4 @@ public final class OutcomeUnknownException extends IOException {
     public OutcomeUnknownException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
-
-    OutcomeUnknownException(Throwable cause) {
-        super(
-                "outcome unknown: the write failed on its way to the disk, and the database accepts no more writes until it"
-                        + " is opened again: " + cause.getMessage(),
-                cause);
-    }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.BlockEntry;
@@ -10,7 +11,9 @@ import org.jspecify.annotations.Nullable;
  * An entry that will be added, before its place in the ledger is known.
  *
  * @param prepared the entry as the writer's thread encoded and hashed it, or null
+ * @hidden
  */
+@Internal
 public record Planned(
         int kind,
         TableName table,

@@ -1,5 +1,9 @@
 package io.blockdb.db;
 
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.View;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.commit.Writes;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.PasswordHash;
@@ -36,13 +40,13 @@ public final class Principals {
     private static final int ID_BYTES = 8;
 
     private final Supplier<View> views;
-    private final Engine engine;
+    private final LedgerState state;
     private final Writes writes;
     private final Environment environment;
 
-    Principals(Supplier<View> views, Engine engine, Writes writes, Environment environment) {
+    Principals(Supplier<View> views, LedgerState state, Writes writes, Environment environment) {
         this.views = views;
-        this.engine = engine;
+        this.state = state;
         this.writes = writes;
         this.environment = environment;
     }
@@ -69,7 +73,7 @@ public final class Principals {
     /** All principals, including removed ones, sorted by id. */
     public List<Principal> list() throws IOException {
         List<Principal> found = new ArrayList<>();
-        try (Cursor cursor = views.get().cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
+        try (KeyCursor cursor = views.get().cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
             while (cursor.next()) {
                 if (PrincipalsTable.isPrincipal(cursor.key())) {
                     found.add(PrincipalsTable.principal(cursor.key(), cursor.value()));
@@ -106,7 +110,7 @@ public final class Principals {
     /** The tokens of all principals, including revoked ones, sorted by the principal's id, then by their own. */
     public List<ApiToken> tokens() throws IOException {
         List<ApiToken> found = new ArrayList<>();
-        try (Cursor cursor = views.get().cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
+        try (KeyCursor cursor = views.get().cursor(SystemTables.PRINCIPALS, KeyRange.all())) {
             while (cursor.next()) {
                 if (!PrincipalsTable.isPrincipal(cursor.key())) {
                     found.add(PrincipalsTable.token(cursor.key(), cursor.value()));
@@ -287,7 +291,7 @@ public final class Principals {
             try {
                 Commit commit = writes.system(change.operations(), author);
                 for (int i = 0; i < change.erasures(); i++) {
-                    engine.index().erasures().await(commit.sequence() + i);
+                    state.index().erasures().await(commit.sequence() + i);
                 }
                 return commit;
             } catch (RefusedException e) {

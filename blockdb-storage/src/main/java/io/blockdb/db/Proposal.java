@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.Position;
 import java.util.List;
@@ -14,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  *     The new block gets this time, or the time of the previous block if that is later
  * @param ledgerId id of the new ledger in the proposal that founds it; null in all others
  * @param batches the batches to decide. Together they must fit into one block of 64 MiB; a larger proposal ends writing
+ * @hidden
  */
+@Internal
 public record Proposal(
         Position position, long timestamp, @Nullable LedgerId ledgerId, List<Batch> batches) {}

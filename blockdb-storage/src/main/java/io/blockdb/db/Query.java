@@ -1,5 +1,7 @@
 package io.blockdb.db;
 
+import io.blockdb.db.find.Criteria;
+import io.blockdb.db.find.SearchPosition;
 import io.blockdb.base.TableName;
 import io.blockdb.db.find.FieldRange;
 import io.blockdb.db.find.Matcher;
@@ -155,12 +157,8 @@ public final class Query {
                         entry);
     }
 
-    List<FieldRange> ranges() {
-        return ranges;
-    }
-
-    List<SortField> sortFields() {
-        return sortFields;
+    Criteria criteria() {
+        return new Criteria(table, ranges, sortFields, limit, scanMax, counting, after);
     }
 
     /** Where to continue, as given to {@link #after(byte[])}. */

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.Hash;
 import java.io.IOException;
 import java.util.List;
@@ -11,7 +12,10 @@ import java.util.concurrent.CompletableFuture;
  * cluster hands them to its group, which applies them on every member.
  *
  * <p>Threading: one thread at a time calls {@link #replicate}; the other methods may be called from any thread.
+ *
+ * @hidden
  */
+@Internal
 public interface Replication {
     /** Returns once another group can be committed. What is written in the meantime becomes part of that group. */
     default void awaitRoom() {}

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.index.SharedResources;
 import io.blockdb.db.index.FieldMemory;
 import io.blockdb.db.index.MemtableMemory;
 import io.blockdb.sstable.PageCache;
@@ -23,9 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>Threading: any thread.
  */
 public final class Resources implements AutoCloseable {
-    private final PageCache pages;
-    private final MemtableMemory memtables;
-    private final ScheduledExecutorService threads;
+    private final SharedResources shared;
 
     /**
      * Reserves nothing yet: memory is taken and threads are started when they are needed.
@@ -40,34 +39,22 @@ public final class Resources implements AutoCloseable {
             throw new IllegalArgumentException(
                     "memory for memtables and threads must be more than 0, not " + memtableMemory + " and " + threads);
         }
-        this.pages = new PageCache(pageCacheSize);
-        this.memtables = new MemtableMemory(
-                memtableMemory,
-                new FieldMemory(Math.min(
-                        memtableMemory, HeapShare.of(Runtime.getRuntime().maxMemory()))));
         AtomicInteger number = new AtomicInteger();
-        this.threads = Executors.newScheduledThreadPool(threads, task -> {
+        ScheduledExecutorService pool = Executors.newScheduledThreadPool(threads, task -> {
             Thread thread = new Thread(task, "blockdb-maintenance-" + number.incrementAndGet());
             thread.setDaemon(true);
             return thread;
         });
+        this.shared = new SharedResources(new PageCache(pageCacheSize), new MemtableMemory(memtableMemory), pool);
     }
 
-    PageCache pages() {
-        return pages;
-    }
-
-    MemtableMemory memtables() {
-        return memtables;
-    }
-
-    ScheduledExecutorService threads() {
-        return threads;
+    SharedResources shared() {
+        return shared;
     }
 
     /** Ends the threads. Close the databases first: they cannot flush without them. */
     @Override
     public void close() {
-        threads.shutdown();
+        shared.threads().shutdown();
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.db.copies.Backup;
 import io.blockdb.db.copies.CutBackup;
 import io.blockdb.db.format.KnownBackups;
@@ -20,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * The work of one replica for backups of all shards. It supplies its own blocks, and it can write such a backup.
  *
  * <p>Threading: any thread.
+ *
+ * @hidden
  */
+@Internal
 public final class ShardBackups implements BackupSource {
     private static final int PAGE_BYTES = 2 << 20;
 

@@ -1,5 +1,10 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.commit.Writes;
+import io.blockdb.db.state.Views;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.LedgerId;
@@ -32,9 +37,12 @@ import org.jspecify.annotations.Nullable;
  * waits for a lock.
  *
  * <p>Threading: any thread.
+ *
+ * @hidden
  */
+@Internal
 public final class ShardLedger {
-    private final Engine engine;
+    private final LedgerState state;
     private final Views views;
     private final Writes writes;
     private final LastBlock blocks;
@@ -49,17 +57,17 @@ public final class ShardLedger {
      */
     public record Dependency(long height, long firstSequence, LedgerId ledger, long sequence) {}
 
-    ShardLedger(Engine engine, Views views, Writes writes) {
-        this.engine = engine;
+    ShardLedger(LedgerState state, Views views, Writes writes) {
+        this.state = state;
         this.views = views;
         this.writes = writes;
-        this.blocks = new LastBlock(engine.ledger());
+        this.blocks = new LastBlock(state.ledger());
     }
 
     /** The shards that this ledger is one of, or null if it is no shard. */
     public @Nullable ShardLayout layout() throws IOException {
         byte[] value =
-                engine.level() < ShardsTable.LEVEL ? null : views.now().get(SystemTables.SHARDS, ShardsTable.key());
+                state.level() < ShardsTable.LEVEL ? null : views.now().get(SystemTables.SHARDS, ShardsTable.key());
         return value == null ? null : ShardsTable.parse(value);
     }
 
@@ -74,7 +82,7 @@ public final class ShardLedger {
 
     /** The properties of a table, whether it was created or not. */
     public TableInfo table(TableName name) {
-        return engine.catalog().of(name);
+        return state.catalog().of(name);
     }
 
     /**
@@ -107,12 +115,12 @@ public final class ShardLedger {
 
     /** The parts that are open in a snapshot, in the order of the ledger. */
     public List<OpenPart> open(Snapshot snapshot) throws IOException {
-        return engine.openParts().at(snapshot.sequence());
+        return state.openParts().at(snapshot.sequence());
     }
 
     /** The part that the entry with a sequence has opened, also if it has ended. */
     public OpenPart prepared(long sequence) throws IOException {
-        return engine.openParts().prepared(sequence);
+        return state.openParts().prepared(sequence);
     }
 
     /** The entry of a transaction in {@code _tx}, or null. */
@@ -149,7 +157,7 @@ public final class ShardLedger {
             EntryLeaf leaf = block.leaf(number);
             boolean same = operations.get(i) instanceof Operation.Put put
                     ? is(leaf, EntryLeaf.KIND_PUT, put.table(), put.key())
-                            && (engine.erasedBy(first + i, Long.MAX_VALUE) >= 0
+                            && (state.erasedBy(first + i, Long.MAX_VALUE) >= 0
                                     || Arrays.equals(blocks.value(block, number).value(), put.value()))
                     : operations.get(i) instanceof Operation.Delete delete
                             && is(leaf, EntryLeaf.KIND_DELETE, delete.table(), delete.key());
@@ -173,7 +181,7 @@ public final class ShardLedger {
 
     /** The first entry that has the value of an entry: its intention if a part has written it, and otherwise itself. */
     long firstCopyOf(long sequence) throws IOException {
-        String transaction = engine.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
+        String transaction = state.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
         Revision outcome = transaction == null ? null : outcome(transaction);
         DoneRecord done = outcome == null ? null : DoneRecord.parse(Objects.requireNonNull(outcome.value()));
         return outcome == null || done == null ? sequence : done.prepared() - (outcome.sequence() - sequence);
@@ -202,7 +210,7 @@ public final class ShardLedger {
     public List<String> brokenTransactions(List<Long> entries) throws IOException {
         ShardLayout layout = Objects.requireNonNull(layout(), "this ledger is no shard");
         List<String> broken = new ArrayList<>();
-        try (Cursor outcomes = views.snapshot().cursor(SystemTables.TRANSACTIONS, KeyRange.all())) {
+        try (KeyCursor outcomes = views.now().cursor(SystemTables.TRANSACTIONS, KeyRange.all())) {
             while (outcomes.next()) {
                 Map<LedgerId, Long> needs = new HashMap<>();
                 addNeeds(outcomes.value(), needs);

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.proof.ShardLayout;
 import java.util.HashMap;
@@ -13,7 +14,9 @@ import java.util.Map;
  * @param ledgerId its ledger in hex; empty if damage hides it
  * @param nodeId the member whose replica was read; empty for a directory
  * @param report the result. Its files are relative to the directory of the shard
+ * @hidden
  */
+@Internal
 public record ShardReport(int shard, String ledgerId, String nodeId, VerifyReport report) {
     /** The result for a ledger, with the name of the replica before each reason and each note. */
     public static ShardReport of(int shard, String ledgerId, String nodeId, VerifyReport found) {

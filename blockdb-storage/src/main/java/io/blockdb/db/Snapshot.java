@@ -1,5 +1,9 @@
 package io.blockdb.db;
 
+import io.blockdb.db.search.FieldIndexes;
+import io.blockdb.db.state.View;
+import io.blockdb.db.search.Search;
+import io.blockdb.db.state.Views;
 import io.blockdb.base.TableName;
 import java.io.IOException;
 import java.util.List;
@@ -15,8 +19,14 @@ import org.jspecify.annotations.Nullable;
 public final class Snapshot {
     private final View view;
     private final long height;
+    private final FieldIndexes indexes;
 
-    Snapshot(View view, long height) {
+    Snapshot(Views.Moment moment, FieldIndexes indexes) {
+        this(moment.view(), moment.height(), indexes);
+    }
+
+    private Snapshot(View view, long height, FieldIndexes indexes) {
+        this.indexes = indexes;
         this.view = view;
         this.height = height;
     }
@@ -57,7 +67,7 @@ public final class Snapshot {
 
     /** A cursor over the present keys of a table. The caller closes it. */
     public Cursor cursor(TableName table, KeyRange range) throws IOException {
-        return view.cursor(table, range);
+        return new Cursor(view.cursor(table, range));
     }
 
     /** Every revision of a key, newest first, including deletes and expired entries. */
@@ -92,7 +102,7 @@ public final class Snapshot {
      * @param goingOn called regularly; an exception that it throws ends the search
      */
     public Hits search(Query query, Runnable goingOn) throws IOException {
-        return new Search(view, query, goingOn).run();
+        return new Search(view, indexes, query.criteria(), goingOn).run();
     }
 
     /**
@@ -121,11 +131,11 @@ public final class Snapshot {
      *     exception that it throws ends the read
      */
     public Snapshot announcing(IntConsumer announced) {
-        return new Snapshot(view.announcing(announced), height);
+        return new Snapshot(view.announcing(announced), height, indexes);
     }
 
     /** The same snapshot with expired entries visible. */
     public Snapshot withExpired() {
-        return new Snapshot(view.withExpired(), height);
+        return new Snapshot(view.withExpired(), height, indexes);
     }
 }

@@ -22,7 +22,7 @@ public record TableSize(long entries, boolean estimated) {
 
     /** The current size of a table. */
     public static TableSize of(BlockDb db, TableName table) throws IOException {
-        Index index = db.engine().index();
+        Index index = db.engine().state().index();
         for (; ; ) {
             IndexState now = index.state();
             if (now.tables().acquire()) {

@@ -1,5 +1,7 @@
 package io.blockdb.db;
 
+import io.blockdb.db.state.View;
+import io.blockdb.db.commit.KeyMap;
 import io.blockdb.base.TableName;
 import io.blockdb.locks.LockMode;
 import io.blockdb.locks.LockOwner;

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.commit.KeyMap;
 import io.blockdb.base.TableName;
 import io.blockdb.locks.LockTarget;
 import java.io.Closeable;

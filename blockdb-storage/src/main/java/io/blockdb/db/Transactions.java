@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.commit.Writes;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.Catalog;

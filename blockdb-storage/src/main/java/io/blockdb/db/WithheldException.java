@@ -6,7 +6,8 @@ import io.blockdb.base.TableName;
 public final class WithheldException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    WithheldException(TableName table) {
+    /** Creates the exception for a table. */
+    public WithheldException(TableName table) {
         super("table '" + table + "': credentials are never shown");
     }
 }

@@ -61,7 +61,7 @@ class AnchorTamperTest {
             db.checkpoint();
             olderAnchor = disk.content(ANCHOR);
             put(db, 5, BLOCKS);
-            db.engine()
+            db.engine().state()
                     .index()
                     .freeze(java.util.Objects.requireNonNull(db.engine().head()));
             new Quiet(db).await();

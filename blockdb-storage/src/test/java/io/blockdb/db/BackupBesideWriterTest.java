@@ -88,7 +88,7 @@ class BackupBesideWriterTest {
     }
 
     private void flush() {
-        writer.engine().index().freeze(Objects.requireNonNull(writer.engine().head()));
+        writer.engine().state().index().freeze(Objects.requireNonNull(writer.engine().head()));
         new Quiet(writer).await();
     }
 

@@ -351,7 +351,7 @@ class BackupTest {
                 BackupFormat.Content content = BackupFormat.read(found, BACKUP, BackupFormat.FILE_NAME);
                 try (BlockDb copy = BlockDb.open(BACKUP, readOnly(found, seed))) {
                     assertTrue(
-                            copy.engine().published().blocks() >= content.head().blocks(), "n=" + n + " " + policy);
+                            copy.engine().state().published().blocks() >= content.head().blocks(), "n=" + n + " " + policy);
                 }
                 backupOf(found);
                 check(found);

@@ -180,7 +180,7 @@ class BlockBytesTest {
         MemoryFileSystem files = new MemoryFileSystem();
         try (BlockDb db =
                 BlockDb.open(EngineFixture.ROOT, EngineFixture.options(files).withNodeName("nödə \"1\""))) {
-            LedgerBlock block = db.engine().ledger().blockAtHeight(0);
+            LedgerBlock block = db.engine().state().ledger().blockAtHeight(0);
             assertEquals(2, block.entryCount());
             EntryLeaf format = block.leaf(0);
             assertEquals(TableName.of("_format"), format.table());

@@ -61,7 +61,7 @@ class CleanCloseTest {
     private static long replayed(BlockDb db) {
         var head = db.engine().head();
         assertNotNull(head);
-        var reached = db.engine().index().state().tables().version().reached();
+        var reached = db.engine().state().index().state().tables().version().reached();
         return reached == null
                 ? head.place().offset()
                 : head.place().offset() - reached.place().offset();

@@ -212,7 +212,7 @@ class CommitPipelineTest {
         fixture.letLeaderGo();
         CommitFixture.get(alter);
         for (Commit commit : List.of(CommitFixture.get(sync), CommitFixture.get(async))) {
-            var block = fixture.db.engine().ledger().blockOfSequence(commit.sequence());
+            var block = fixture.db.engine().state().ledger().blockOfSequence(commit.sequence());
             int number = (int) (commit.sequence() - block.header().firstSequence());
             assertEquals(16, block.leaf(number).saltLength());
         }

@@ -1,5 +1,8 @@
 package io.blockdb.db;
 
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.View;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -248,11 +251,11 @@ class DeadRangesTest {
     }
 
     private static void first(BlockDb db, AtomicLong moves) throws IOException {
-        Engine engine = db.engine();
-        View view = new View(engine, engine.published().entries(), 1, null);
-        Memtable newest = engine.index().state().active();
-        EntryCursor entries = new CountingCursor(engine.index().cursor(QUEUE), moves);
-        try (Cursor cursor = new Cursor(view, engine.index(), newest, entries, QUEUE, KeyRange.all(), done -> {})) {
+        LedgerState state = db.engine().state();
+        View view = new View(state, state.entries(), 1, null);
+        Memtable newest = state.index().state().active();
+        EntryCursor entries = new CountingCursor(state.index().cursor(QUEUE), moves);
+        try (KeyCursor cursor = new KeyCursor(view, state.index(), newest, entries, QUEUE, KeyRange.all(), done -> {})) {
             cursor.first();
         }
     }

@@ -172,7 +172,7 @@ class DirectoryTest {
                     Objects.requireNonNull(db.engine().ledgerId()),
                     head.lastHash(),
                     MerkleTree.root(entry.leafHash(), 1));
-            db.engine().ledger().append(header, List.of(entry), Position.NONE);
+            db.engine().state().ledger().append(header, List.of(entry), Position.NONE);
         }
         refusedAsTooNew();
     }

@@ -108,7 +108,7 @@ final class EngineFixture implements AutoCloseable {
     void found() throws IOException {
         Applied applied = engine.apply(foundingProposal());
         assertInstanceOf(Outcome.Committed.class, applied.outcomes().get(0));
-        engine.publishAll();
+        engine.state().publishAll();
     }
 
     /** The position with number {@code n}, which is not {@link Position#NONE}. */
@@ -126,7 +126,7 @@ final class EngineFixture implements AutoCloseable {
             batches.add(ask.batch());
         }
         Applied applied = engine.apply(new Proposal(nextPosition(), time++, null, batches));
-        engine.publishAll();
+        engine.state().publishAll();
         return applied;
     }
 
@@ -174,8 +174,8 @@ final class EngineFixture implements AutoCloseable {
     /** A hash of all files that are not derived, the head, and every entry of the index. */
     String state() throws IOException {
         for (Long erasure :
-                List.copyOf(engine.index().erasures().due(Integer.MAX_VALUE).keySet())) {
-            engine.index().erasures().await(erasure);
+                List.copyOf(engine.state().index().erasures().due(Integer.MAX_VALUE).keySet())) {
+            engine.state().index().erasures().await(erasure);
         }
         StringBuilder state = new StringBuilder();
         files.snapshot().forEach((path, content) -> {
@@ -185,15 +185,15 @@ final class EngineFixture implements AutoCloseable {
         });
         state.append(engine.head())
                 .append(engine.ledgerId())
-                .append(new TreeMap<>(engine.catalog().declared()));
+                .append(new TreeMap<>(engine.state().catalog().declared()));
         appendIndex(state);
         return MerkleTree.leafHash(Ask.bytes(state.toString())).toString();
     }
 
     private void appendIndex(StringBuilder state) throws IOException {
-        for (TableName table : engine.index().tables()) {
+        for (TableName table : engine.state().index().tables()) {
             state.append('\n').append(table);
-            try (EntryCursor cursor = engine.index().cursor(table)) {
+            try (EntryCursor cursor = engine.state().index().cursor(table)) {
                 for (boolean there = cursor.first(); there; there = cursor.next()) {
                     state.append(hex(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength()))
                             .append('@')
@@ -211,7 +211,7 @@ final class EngineFixture implements AutoCloseable {
 
     /** The newest block. */
     LedgerBlock lastBlock() throws IOException {
-        return engine.ledger().blockAtHeight(engine.ledger().head().blocks() - 1);
+        return engine.state().ledger().blockAtHeight(engine.state().ledger().head().blocks() - 1);
     }
 
     /** All blocks from a height on, as another engine receives them. */

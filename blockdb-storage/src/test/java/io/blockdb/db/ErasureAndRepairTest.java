@@ -48,7 +48,7 @@ class ErasureAndRepairTest {
                 drawn.nextBytes(value);
                 values.add(value);
                 puts.add(db.put(PEOPLE, key(i), value));
-                places.add(db.engine()
+                places.add(db.engine().state()
                         .ledger()
                         .blockOfSequence(puts.get(i).sequence())
                         .place());

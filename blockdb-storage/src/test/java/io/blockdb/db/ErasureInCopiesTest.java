@@ -242,7 +242,7 @@ class ErasureInCopiesTest {
     void backupOfARebuiltIndexNamesNoOldFiles() throws IOException {
         try (BlockDb db = open()) {
             write(db);
-            db.engine().index().freeze(db.engine().head());
+            db.engine().state().index().freeze(db.engine().head());
             new Quiet(db).await();
             backup(db);
         }
@@ -299,7 +299,7 @@ class ErasureInCopiesTest {
     private Path segment(Commit put) throws IOException {
         try (BlockDb db = BlockDb.open(Workload.ROOT, readOnly(files))) {
             long number =
-                    db.engine().ledger().blockOfSequence(put.sequence()).place().segment();
+                    db.engine().state().ledger().blockOfSequence(put.sequence()).place().segment();
             return Workload.ROOT.resolve("ledger/%010d.seg".formatted(number));
         }
     }
@@ -307,7 +307,7 @@ class ErasureInCopiesTest {
     private long offset(Commit put) throws IOException {
         try (BlockDb db = BlockDb.open(Workload.ROOT, readOnly(files))) {
             ValuePlace place =
-                    db.engine().ledger().blockOfSequence(put.sequence()).valuePlace(0);
+                    db.engine().state().ledger().blockOfSequence(put.sequence()).valuePlace(0);
             return assertNotNullPlace(place).offset();
         }
     }
@@ -518,7 +518,7 @@ class ErasureInCopiesTest {
         }
         try (BlockDb db = open()) {
             write(db);
-            db.engine()
+            db.engine().state()
                     .ledger()
                     .eraseValues(new TreeSet<>(List.of(puts.get(COUNT + 2).sequence())));
             assertThrows(CorruptionException.class, db::checkpoint);

@@ -71,7 +71,7 @@ final class ErasureScript {
             put(db, 0, 6);
             erase(db, 1);
             erase(db, 3);
-            db.engine().index().freeze(db.engine().head());
+            db.engine().state().index().freeze(db.engine().head());
             new Quiet(db).await();
             put(db, 6, 9);
             erase(db, 5);
@@ -116,7 +116,7 @@ final class ErasureScript {
         for (int round = 0; round < 2; round++) {
             try (BlockDb db = BlockDb.open(Workload.ROOT, reopening)) {
                 checkReads(db);
-                db.erasures(false, erasure -> db.engine().index().erasures().await(erasure.sequence()));
+                db.erasures(false, erasure -> db.engine().state().index().erasures().await(erasure.sequence()));
                 db.erasures(true, erasure -> {
                     throw new AssertionError(erasure + " is pending");
                 });

@@ -78,7 +78,7 @@ class ErasureTest {
             Commit first = db.put(NOTES, key, value(40));
             Commit second = db.put(NOTES, key, kept);
             Snapshot before = db.snapshotAtSequence(first.sequence() + 1);
-            LedgerBlock block = db.engine().ledger().blockAtHeight(first.height());
+            LedgerBlock block = db.engine().state().ledger().blockAtHeight(first.height());
             Commit erasure = db.erase(NOTES, key, first.sequence(), "asked for", "dpo");
             for (int round = 0; round < 2; round++) {
                 ErasedException thrown = assertThrows(ErasedException.class, () -> before.get(NOTES, key));
@@ -98,7 +98,7 @@ class ErasureTest {
                 assertTrue(verify(db).valid());
                 db.awaitErased(erasure);
             }
-            LedgerBlock after = db.engine().ledger().blockAtHeight(first.height());
+            LedgerBlock after = db.engine().state().ledger().blockAtHeight(first.height());
             assertEquals(block.hash(), after.hash());
             assertArrayEquals(block.leafBytes(0), after.leafBytes(0));
             after.checkEntriesRoot();
@@ -174,11 +174,11 @@ class ErasureTest {
             byte[] compressed = Arrays.copyOf(value(2000), 4000);
             gone.add(compressed);
             puts.add(db.put(PEOPLE, bytes("key7"), compressed));
-            db.engine().index().freeze(db.engine().head());
+            db.engine().state().index().freeze(db.engine().head());
             new Quiet(db).await();
             for (int i = 0; i < puts.size(); i++) {
                 LedgerBlock block =
-                        db.engine().ledger().blockAtHeight(puts.get(i).height());
+                        db.engine().state().ledger().blockAtHeight(puts.get(i).height());
                 byte[] salt = block.value(0).salt();
                 assertNotNull(ErasureScript.holder(files, salt), "the salt is there before");
                 Commit erasure = db.erase(PEOPLE, bytes("key" + i), puts.get(i).sequence(), "asked for", "");
@@ -203,7 +203,7 @@ class ErasureTest {
     void missingValueWithoutAnErasureIsDamage() throws IOException {
         try (BlockDb db = create()) {
             Commit put = db.put(PEOPLE, bytes("ada"), value(20));
-            db.engine().ledger().eraseValues(new TreeSet<>(List.of(put.sequence())));
+            db.engine().state().ledger().eraseValues(new TreeSet<>(List.of(put.sequence())));
             CorruptionException thrown = assertThrows(CorruptionException.class, () -> db.get(PEOPLE, bytes("ada")));
             assertTrue(thrown.getMessage().contains("_erasures"), thrown::getMessage);
             assertThrows(CorruptionException.class, () -> ledgerValue(db, put.sequence()));
@@ -243,15 +243,15 @@ class ErasureTest {
             assertEquals(1, erasures(db, true).size());
             assertThrows(
                     CorruptionException.class,
-                    () -> db.engine().ledger().blockOfSequence(sequence).checkValues());
-            db.engine()
+                    () -> db.engine().state().ledger().blockOfSequence(sequence).checkValues());
+            db.engine().state()
                     .ledger()
                     .blockOfSequence(sequence)
                     .checkValues(db.engine().erasedValues());
         }
         try (BlockDb db = open()) {
-            db.erasures(false, erasure -> db.engine().index().erasures().await(erasure.sequence()));
-            assertTrue(db.engine().ledger().blockOfSequence(sequence).value(0).isErased());
+            db.erasures(false, erasure -> db.engine().state().index().erasures().await(erasure.sequence()));
+            assertTrue(db.engine().state().ledger().blockOfSequence(sequence).value(0).isErased());
             assertArrayEquals(key, db.get(PEOPLE, bytes("bob")));
         }
     }
@@ -269,7 +269,7 @@ class ErasureTest {
         byte[] after = files.content(segment);
         long offset;
         try (BlockDb db = open()) {
-            offset = db.engine()
+            offset = db.engine().state()
                     .ledger()
                     .blockOfSequence(put.sequence())
                     .valuePlace(0)
@@ -373,17 +373,17 @@ class ErasureTest {
             for (LedgerBlock block : blocks.subList(0, 2)) {
                 to.engine.appendVerified(block);
             }
-            to.engine.publishAll();
-            assertEquals(2, to.engine.published().blocks());
+            to.engine.state().publishAll();
+            assertEquals(2, to.engine.state().published().blocks());
             for (LedgerBlock block : blocks.subList(2, 4)) {
                 to.engine.appendVerified(block);
                 to.engine.publish(block.position());
-                assertEquals(2, to.engine.published().blocks(), "without its value it is not shown");
+                assertEquals(2, to.engine.state().published().blocks(), "without its value it is not shown");
                 assertThrows(CorruptionException.class, () -> to.blocksFrom(0), "nor handed on");
             }
             to.engine.appendVerified(blocks.get(4));
             to.engine.publish(blocks.get(4).position());
-            assertEquals(5, to.engine.published().blocks());
+            assertEquals(5, to.engine.state().published().blocks());
             assertThrows(ErasedException.class, () -> to.db.get(TableName.of("s"), bytes("k")));
             assertEquals(5, to.blocksFrom(0).size());
             assertTrue(verify(to.db).valid());

@@ -53,7 +53,7 @@ class ExtremesTest {
     private void everywhere(Options with, Reading reading) throws IOException {
         try (BlockDb db = BlockDb.open(DATA, with)) {
             reading.check(db);
-            db.engine().index().freeze(db.engine().ledger().head());
+            db.engine().state().index().freeze(db.engine().state().ledger().head());
         }
         try (BlockDb db = BlockDb.open(DATA, with)) {
             assertEquals(0, db.stats().memtableEntries());

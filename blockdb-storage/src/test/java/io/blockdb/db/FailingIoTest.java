@@ -140,8 +140,8 @@ class FailingIoTest {
             Engine engine = workload.db().engine();
             assertTrue(
                     engine.writeFailure() == null
-                            || engine.ledger().failure() != null
-                            || engine.index().damage() != null,
+                            || engine.state().ledger().failure() != null
+                            || engine.state().index().damage() != null,
                     () -> "a failure outside the ledger has ended writing: " + engine.writeFailure());
             if (failure instanceof ReadOnlyException) {
                 assertNotNull(failure.getCause(), "the failure that made it read-only");

@@ -223,7 +223,7 @@ class FailureOutsideLedgerTest {
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             files.failWhen((operation, path, number) -> operation == Operation.USABLE_SPACE && path.equals(INDEX));
             put(db, 1000);
-            Index index = db.engine().index();
+            Index index = db.engine().state().index();
             assertTrue(index.state().tables().version().level(0).size() > 12, "writers would wait for a compaction");
             files.clearFaults();
             check(db);
@@ -231,7 +231,7 @@ class FailureOutsideLedgerTest {
     }
 
     private static void flush(BlockDb db) {
-        db.engine().index().freeze(Objects.requireNonNull(db.engine().head()));
+        db.engine().state().index().freeze(Objects.requireNonNull(db.engine().head()));
         new Quiet(db).await();
     }
 
@@ -328,8 +328,8 @@ class FailureOutsideLedgerTest {
         files.corrupt(Workload.ROOT.resolve("tree/height-00"), 32, 1);
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             assertThrows(
-                    CorruptionException.class, () -> db.engine().ledger().tree().leaf(1));
-            await(() -> !db.engine().ledger().tree().needsMending());
+                    CorruptionException.class, () -> db.engine().state().ledger().tree().leaf(1));
+            await(() -> !db.engine().state().ledger().tree().needsMending());
             Workload.checkTree(db);
         }
     }

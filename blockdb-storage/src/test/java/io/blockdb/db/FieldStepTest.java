@@ -81,9 +81,9 @@ class FieldStepTest {
         List<SortField> fields = SortField.parse("a");
         try (BlockDb db = BlockDb.open(Workload.ROOT, options(files))) {
             Commit batch = write(db, KEYS);
-            Ledger ledger = db.engine().ledger();
+            Ledger ledger = db.engine().state().ledger();
             try (FieldIndex index =
-                    FieldIndex.open(files, root, options(files), db.engine().index(), ledger, false)) {
+                    FieldIndex.open(files, root, options(files), db.engine().state().index(), ledger, false)) {
                 try (FieldStep step = new FieldStep(index, TABLE, fields, false, done -> {})) {
                     assertTrue(step.add(ledger.blockOfSequence(batch.sequence())));
                     assertTrue(files.exists(root.resolve("index/000001.sst")));

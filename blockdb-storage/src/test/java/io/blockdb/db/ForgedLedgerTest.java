@@ -207,7 +207,7 @@ class ForgedLedgerTest {
         LedgerBlock block;
         try (BlockDb db = BlockDb.open(ROOT, options(disk, 3))) {
             db.checkpoint();
-            block = db.engine().ledger().blockAtHeight(4);
+            block = db.engine().state().ledger().blockAtHeight(4);
         }
         int at = (int) block.place().offset();
         byte[] content = disk.content(SEGMENT);
@@ -272,7 +272,7 @@ class ForgedLedgerTest {
                 copy.engine().appendVerified(java.util.Objects.requireNonNull(cursor.next()));
             }
             copy.engine().sync();
-            copy.engine().publishAll();
+            copy.engine().state().publishAll();
         }
         for (String name : disk.list(ROOT.resolve("keys"))) {
             if (name.endsWith(".pem")) {

@@ -263,7 +263,7 @@ class ForgedRulesTest {
     private void overwrite(MemoryFileSystem files, boolean half) throws IOException {
         ValuePlace place;
         try (BlockDb db = BlockDb.open(ROOT, options(disk).withReadOnly(true))) {
-            place = assertFound(db.engine().ledger().blockOfSequence(salted).valuePlace(0));
+            place = assertFound(db.engine().state().ledger().blockOfSequence(salted).valuePlace(0));
         }
         Path segment = ROOT.resolve("ledger/0000000001.seg");
         byte[] content = files.content(segment);

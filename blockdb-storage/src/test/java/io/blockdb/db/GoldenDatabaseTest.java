@@ -119,7 +119,7 @@ class GoldenDatabaseTest {
     /** All keys that a table ever had, in order. */
     private static List<byte[]> keys(BlockDb db, TableName table) throws IOException {
         List<byte[]> keys = new ArrayList<>();
-        try (var cursor = db.engine().index().cursor(table)) {
+        try (var cursor = db.engine().state().index().cursor(table)) {
             for (boolean there = cursor.first(); there; there = cursor.next()) {
                 byte[] key = java.util.Arrays.copyOfRange(
                         cursor.keyArray(), cursor.keyOffset(), cursor.keyOffset() + cursor.keyLength());

@@ -113,9 +113,9 @@ class GrowthTest {
                 batch.put(TableName.of("t" + i), key(0), new byte[1]);
             }
             db.write(batch);
-            db.engine().index().freeze(db.engine().head());
+            db.engine().state().index().freeze(db.engine().head());
             long pages = pages(db, opened -> {
-                assertEquals(tables, opened.engine().index().tables().size() - SYSTEM_TABLES);
+                assertEquals(tables, opened.engine().state().index().tables().size() - SYSTEM_TABLES);
             });
             assertTrue(pages < tables / 5, "pages to find " + tables + " tables: " + pages);
         }

@@ -28,8 +28,8 @@ final class IndexAudit {
      * Fails unless the index of an idle database contains exactly what its ledger contains, and the ledger is valid.
      */
     static void check(BlockDb db) throws IOException {
-        Index index = db.engine().index();
-        long inLedger = checkLedgerEntries(db.engine().ledger(), index);
+        Index index = db.engine().state().index();
+        long inLedger = checkLedgerEntries(db.engine().state().ledger(), index);
         long forward = 0;
         long backward = 0;
         for (TableName table : index.tables()) {

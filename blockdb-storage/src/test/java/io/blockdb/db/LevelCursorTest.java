@@ -56,7 +56,7 @@ class LevelCursorTest {
                 db.put(TABLES.get(random.nextInt(50) == 0 ? 1 : 2 * random.nextInt(2)), key(), new byte[40]);
             }
             new Quiet(db).await();
-            Index index = db.engine().index();
+            Index index = db.engine().state().index();
             Version version = index.state().tables().version();
             for (int level = 1; level < Version.LEVELS; level++) {
                 for (TableName table : TABLES) {

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.rules.UniqueIndexes;
 import static io.blockdb.db.TablePolicy.VERSIONED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -146,14 +147,24 @@ class LimitsTest {
     @Test
     void theLastSequenceIsTwoToThe53MinusOne() throws IOException {
         Standing standing = new Standing(
-                engine.engine.index(),
-                engine.engine.ledger(),
-                new LastBlock(engine.engine.ledger()),
+                engine.engine.state().index(),
+                engine.engine.state().ledger(),
+                new LastBlock(engine.engine.state().ledger()),
                 EntryLeaf.NUMBER_MAX - 1);
         Decider decider = new BatchDecider(
                 standing,
-                engine.engine.catalog(),
-                new UniqueLookup(engine.engine),
+                engine.engine.state().catalog(),
+                new UniqueIndexes() {
+                    @Override
+                    public List<Unique> of(TableName table) {
+                        return List.of();
+                    }
+
+                    @Override
+                    public Claimant newest(Unique index, byte[] claim, long before) {
+                        throw new AssertionError("there is no unique index");
+                    }
+                },
                 List.of(),
                 1,
                 EngineFixture.ID,
@@ -214,7 +225,7 @@ class LimitsTest {
             EngineFixture.committed(applied.outcomes().get(1));
             EngineFixture.refused(Reason.INVALID, List.of(), applied.outcomes().get(2));
             assertEquals(EngineFixture.ID, unborn.engine.ledgerId());
-            unborn.engine.publishAll();
+            unborn.engine.state().publishAll();
             Applied again = unborn.engine.apply(unborn.foundingProposal());
             RefusedException refused = EngineFixture.refused(
                     Reason.INVALID, List.of(), again.outcomes().get(0));

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.state.View;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -62,7 +63,7 @@ class PrincipalsTest {
 
     /** The value of a key of {@code _credentials}, which only the engine can read. */
     private static String stored(BlockDb db, byte[] key) throws IOException {
-        View view = new View(db.engine(), db.engine().published().entries(), 0, null);
+        View view = new View(db.engine().state(), db.snapshot().sequence(), 0, null);
         Revision found = view.credential(key);
         assertNotNull(found);
         assertNotNull(found.value());
@@ -224,7 +225,7 @@ class PrincipalsTest {
             for (Revision revision : db.history(SystemTables.PRINCIPALS, key)) {
                 assertEquals(
                         root.id(),
-                        db.engine()
+                        db.engine().state()
                                 .ledger()
                                 .blockOfSequence(revision.sequence())
                                 .leaf(0)

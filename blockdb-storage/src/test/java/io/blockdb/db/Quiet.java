@@ -11,7 +11,7 @@ record Quiet(BlockDb db) {
 
     /** Returns when nothing is left to flush, erase or compact, or when that work keeps failing. */
     void await() {
-        Index index = db.engine().index();
+        Index index = db.engine().state().index();
         long begin = System.nanoTime();
         while (index.failure() == null
                 && index.problem() == null

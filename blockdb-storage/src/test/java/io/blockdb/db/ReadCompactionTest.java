@@ -49,7 +49,7 @@ class ReadCompactionTest {
                 Thread.sleep(1);
             }
             assertEquals(
-                    List.of(), db.engine().index().state().tables().version().level(0));
+                    List.of(), db.engine().state().index().state().tables().version().level(0));
             read(db, KEYS);
             assertNull(db.get("key1x".getBytes(UTF_8)));
         }

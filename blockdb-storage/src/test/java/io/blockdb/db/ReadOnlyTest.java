@@ -231,7 +231,7 @@ class ReadOnlyTest {
                 check(reader, 500);
             }
             try (BlockDb reader = BlockDb.open(DATA, options.withMemtableSizeLimit(needed / 2))) {
-                assertTrue(reader.engine().index().state().frozen().size() > 0);
+                assertTrue(reader.engine().state().index().state().frozen().size() > 0);
                 check(reader, 500);
             }
             try (BlockDb reader = BlockDb.open(DATA, options.withMemtableSizeLimit(4 << 10))) {
@@ -244,7 +244,7 @@ class ReadOnlyTest {
 
     private static void checkUnreadable(BlockDb reader) throws IOException {
         assertThrows(IndexBehindException.class, () -> reader.get(bytes("key1")));
-        assertEquals(0, reader.engine().index().unflushedBytes(), "memory for entries that nobody can read");
+        assertEquals(0, reader.engine().state().index().unflushedBytes(), "memory for entries that nobody can read");
         assertThrows(IndexBehindException.class, () -> reader.find(TableName.DEFAULT, bytes("key1")));
         assertThrows(IndexBehindException.class, () -> reader.history(TableName.DEFAULT, bytes("key1")));
         assertThrows(IndexBehindException.class, () -> reader.cursor(TableName.DEFAULT, KeyRange.all()));

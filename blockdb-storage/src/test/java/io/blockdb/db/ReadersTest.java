@@ -62,7 +62,7 @@ class ReadersTest {
 
     private static Set<String> live(BlockDb db) {
         Set<String> names = new HashSet<>();
-        db.engine()
+        db.engine().state()
                 .index()
                 .state()
                 .tables()

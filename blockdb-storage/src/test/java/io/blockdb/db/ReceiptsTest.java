@@ -46,7 +46,7 @@ class ReceiptsTest {
     }
 
     private static Checkpoint checkpoint(Engine engine, long size) throws IOException {
-        return signed(EngineFixture.ID, size, engine.ledger().tree().rootAt(size));
+        return signed(EngineFixture.ID, size, engine.state().ledger().tree().rootAt(size));
     }
 
     private static Checkpoint signed(LedgerId id, long size, Hash root) {
@@ -85,7 +85,7 @@ class ReceiptsTest {
     void everyEntryHasOne() throws Exception {
         try (EngineFixture fixture = EngineFixture.founded()) {
             fill(fixture);
-            Receipts receipts = new Receipts(new EngineLedger(fixture.engine));
+            Receipts receipts = new Receipts(fixture.engine.state());
             long blocks = fixture.engine.head().blocks();
             Checkpoint newest = checkpoint(fixture.engine, blocks);
             for (LedgerBlock block : fixture.blocksFrom(0)) {
@@ -124,7 +124,7 @@ class ReceiptsTest {
             long first = fixture.commits(
                             new Ask().putSalted("erasable", "a", "one", 1).putSalted("erasable", "b", "two", 2))
                     .sequence();
-            Receipts receipts = new Receipts(new EngineLedger(fixture.engine));
+            Receipts receipts = new Receipts(fixture.engine.state());
             long blocks = fixture.engine.head().blocks();
             assertNotNull(receipts.of(first, checkpoint(fixture.engine, blocks)).value());
             fixture.commits(new Ask().erase(first));
@@ -143,8 +143,8 @@ class ReceiptsTest {
         try (EngineFixture fixture = EngineFixture.founded()) {
             fill(fixture);
             Engine engine = fixture.engine;
-            Receipts receipts = new Receipts(new EngineLedger(engine));
-            LedgerTree tree = engine.ledger().tree();
+            Receipts receipts = new Receipts(engine.state());
+            LedgerTree tree = engine.state().ledger().tree();
             LedgerId other = LedgerId.parse("f00102030405060708090a0b0c0d0e0f");
             long newest = engine.head().entries() - 1;
             long size = tree.size();
@@ -180,7 +180,7 @@ class ReceiptsTest {
         Path leaves = EngineFixture.ROOT.resolve("tree").resolve("height-00");
         files.corrupt(leaves, 100 * 32 + 7, 4);
         try (EngineFixture fixture = EngineFixture.reopened(files)) {
-            Receipts receipts = new Receipts(new EngineLedger(fixture.engine));
+            Receipts receipts = new Receipts(fixture.engine.state());
             Checkpoint newest = checkpoint(fixture.engine, fixture.engine.head().blocks());
             int refused = 0;
             for (LedgerBlock block : fixture.blocksFrom(0)) {
@@ -189,20 +189,20 @@ class ReceiptsTest {
                 } catch (CorruptionException e) {
                     assertEquals("tree/height-00", e.file());
                     refused++;
-                    awaitMended(fixture.engine.ledger().tree());
+                    awaitMended(fixture.engine.state().ledger().tree());
                 }
             }
             assertEquals(1, refused, "the damage was not met, or was not repaired");
         }
         try (EngineFixture fixture = EngineFixture.reopened(files)) {
-            Receipts receipts = new Receipts(new EngineLedger(fixture.engine));
+            Receipts receipts = new Receipts(fixture.engine.state());
             Checkpoint newest = checkpoint(fixture.engine, fixture.engine.head().blocks());
             for (LedgerBlock block : fixture.blocksFrom(0)) {
                 check(receipts.of(block.header().firstSequence(), newest), block, 0);
             }
             files.corrupt(EngineFixture.ROOT.resolve("ledger/0000000001.seg"), 5000, 1);
             int refused = 0;
-            Receipts fresh = new Receipts(new EngineLedger(fixture.engine));
+            Receipts fresh = new Receipts(fixture.engine.state());
             for (long sequence = 0; sequence < 300; sequence++) {
                 try {
                     verify(fresh.of(sequence, newest));

@@ -423,7 +423,7 @@ class RepairTest {
         RepairReport report = repair(files, findings(name(frames.get(height)[0])), true);
         assertEquals(List.of(), report.losses(), report::toString);
         try (BlockDb db = BlockDb.open(Workload.ROOT, options(files))) {
-            assertEquals(height, db.engine().published().blocks());
+            assertEquals(height, db.engine().state().published().blocks());
         }
     }
 

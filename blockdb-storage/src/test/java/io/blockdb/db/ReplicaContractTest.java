@@ -76,7 +76,7 @@ class ReplicaContractTest {
     }
 
     private static void assertValid(BlockDb db) throws IOException {
-        db.engine().publishAll();
+        db.engine().state().publishAll();
         assertEquals(List.of(), db.verify((done, total, blocks) -> {}).failures());
     }
 
@@ -104,7 +104,7 @@ class ReplicaContractTest {
                         Proposal next = run == 0 && i == 0 ? proposals.founding() : proposals.next();
                         applySame(first.engine, second.engine(), next);
                     }
-                    second.engine().publishAll();
+                    second.engine().state().publishAll();
                 }
             }
             assertValid(first.db);
@@ -116,7 +116,7 @@ class ReplicaContractTest {
         try (EngineFixture replica = EngineFixture.founded();
                 EngineFixture other = EngineFixture.founded()) {
             applySame(replica.engine, other.engine, proposal(1, new Ask().put("default", "k", "v")));
-            replica.engine.publishAll();
+            replica.engine.state().publishAll();
             replica.files.setUsableSpace(100);
             Proposal next = proposal(2, new Ask().put("default", "l", "x".repeat(1000)));
             failsUnchanged(replica.engine, DiskFullException.class, next);
@@ -227,7 +227,7 @@ class ReplicaContractTest {
         try (EngineFixture replica = EngineFixture.founded();
                 EngineFixture other = EngineFixture.founded()) {
             applySame(replica.engine, other.engine, proposal(1, new Ask().put("default", "k", "v")));
-            replica.engine.publishAll();
+            replica.engine.state().publishAll();
             replica.engine.sync();
             Proposal fails = proposal(2, new Ask().put("default", "l", "x".repeat(1000)));
             replica.files.failWhen((operation, path, number) -> operation == Operation.WRITE && isSegment(path));
@@ -298,7 +298,7 @@ class ReplicaContractTest {
                             EngineFixture.BEGIN,
                             EngineFixture.ID,
                             List.of(EngineFixture.founding().batch())));
-            db.engine().publishAll();
+            db.engine().state().publishAll();
         }
 
         private FileSystem waiting(MemoryFileSystem files) {
@@ -333,7 +333,7 @@ class ReplicaContractTest {
         /** Starts the thread and returns when it waits for the index. */
         void startAndAwaitStall() {
             replica.start();
-            while (db.engine().index().state().frozen().isEmpty() || replica.getState() != Thread.State.WAITING) {
+            while (db.engine().state().index().state().frozen().isEmpty() || replica.getState() != Thread.State.WAITING) {
                 assertTrue(replica.isAlive(), () -> "the replica never waited: " + failure.get());
                 LockSupport.parkNanos(100_000);
             }
@@ -352,7 +352,7 @@ class ReplicaContractTest {
             slow.startAndAwaitStall();
             int before = slow.applied.get();
             assertTrue(before > 0 && before < SlowIndex.PROPOSALS, () -> before + " were applied");
-            slow.db.engine().publishAll();
+            slow.db.engine().state().publishAll();
             assertNotNull(slow.db.get(Ask.bytes("k".repeat(1000) + 0)), "readers do not wait");
             slow.replica.interrupt();
             slow.allowed.countDown();
@@ -367,7 +367,7 @@ class ReplicaContractTest {
     void closingEndsTheWait() throws Exception {
         try (SlowIndex slow = new SlowIndex()) {
             slow.startAndAwaitStall();
-            slow.db.engine().stop();
+            slow.db.engine().state().stop();
             slow.replica.join();
             assertInstanceOf(ReadOnlyException.class, slow.failure.get());
         }

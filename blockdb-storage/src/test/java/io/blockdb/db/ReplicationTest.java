@@ -100,7 +100,7 @@ class ReplicationTest {
                 Proposal proposal = log.get(i);
                 assertEquals(outcomes.get(i), RandomProposals.outcomes(again.engine.apply(proposal)));
             }
-            again.engine.publishAll();
+            again.engine.state().publishAll();
             same(blocks, again.blocksFrom(0));
             assertTrue(again.db.verify((done, total, count) -> {}).valid());
         }
@@ -128,9 +128,9 @@ class ReplicationTest {
                 }
                 same(first.blocksFrom(0), second.blocksFrom(0));
                 assertEquals(
-                        first.engine.catalog().declared(),
-                        second.engine.catalog().declared());
-                second.engine.publishAll();
+                        first.engine.state().catalog().declared(),
+                        second.engine.state().catalog().declared());
+                second.engine.state().publishAll();
                 second.shut();
                 decidesAfterReopening(first, second.files, proposals);
             }
@@ -182,7 +182,7 @@ class ReplicationTest {
             List<LedgerBlock> blocks = from.blocksFrom(0);
             to.engine.appendVerified(blocks.get(0));
             to.engine.appendVerified(blocks.get(1));
-            to.engine.publishAll();
+            to.engine.state().publishAll();
             String before = to.state();
             LedgerBlock block = blocks.get(2);
             byte[] header = block.headerBytes();
@@ -326,7 +326,7 @@ class ReplicationTest {
                     entry(EntryLeaf.KIND_PUT, "_tables", "t", "{\"policy\":\"versioned\",\"erasable\":false}", 0, true);
             BlockEntry expiring = entry(EntryLeaf.KIND_PUT, "t", "k", "v", EngineFixture.BEGIN * 2, false);
             engine.engine.appendVerified(following(engine, table, expiring));
-            engine.engine.publishAll();
+            engine.engine.state().publishAll();
             engine.time += 5000;
             engine.commits(new Ask().delete("t", "k"));
         }

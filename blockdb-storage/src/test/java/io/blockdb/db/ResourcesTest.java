@@ -64,7 +64,7 @@ class ResourcesTest {
                         databases.get(i).write(batch);
                     }
                     long used = databases.stream()
-                            .mapToLong(db -> db.engine().index().unflushedBytes())
+                            .mapToLong(db -> db.engine().state().index().unflushedBytes())
                             .sum();
                     mostUsed = Math.max(mostUsed, used);
                 }

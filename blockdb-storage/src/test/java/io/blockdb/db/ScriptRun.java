@@ -226,7 +226,7 @@ final class ScriptRun {
         Applied applied = engine.apply(new Proposal(Position.NONE, clock.get(), null, List.of(batch)));
         assertTrue(applied.outcomes().get(0) instanceof Outcome.Committed, applied::toString);
         engine.sync();
-        engine.publishAll();
+        engine.state().publishAll();
         model.erase(sequence);
     }
 
@@ -465,7 +465,7 @@ final class ScriptRun {
 
     /** The ledger must contain the entries of the model in order, regardless of their blocks. */
     private void checkLedger() throws IOException {
-        Ledger ledger = db.engine().ledger();
+        Ledger ledger = db.engine().state().ledger();
         int sequence = 0;
         try (LedgerCursor cursor = ledger.blocksFrom(Ledger.GENESIS)) {
             for (LedgerBlock block; (block = cursor.next()) != null; ) {

@@ -301,7 +301,7 @@ class SigningTest {
                         Checkpoint newest = db.newestCheckpoint();
                         for (Checkpoint one : seen) {
                             assertTrue(newest.treeSize() >= one.treeSize(), "crash at operation " + n);
-                            assertEquals(one.root(), db.engine().ledger().tree().rootAt(one.treeSize()));
+                            assertEquals(one.root(), db.engine().state().ledger().tree().rootAt(one.treeSize()));
                         }
                         assertEquals(db.stats().blocks(), db.checkpoint().treeSize());
                     }

@@ -1,5 +1,6 @@
 package io.blockdb.db;
 
+import io.blockdb.db.open.HeapShare;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

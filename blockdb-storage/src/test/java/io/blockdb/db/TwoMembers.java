@@ -44,7 +44,7 @@ final class TwoMembers implements AutoCloseable {
                 second.engine().appendVerified(block);
             }
         }
-        second.engine().publishAll();
+        second.engine().state().publishAll();
         members.add(first);
         members.add(second);
     }
@@ -64,7 +64,7 @@ final class TwoMembers implements AutoCloseable {
         @Override
         public void awaitAgreement(long blocks, Hash root) throws IOException {
             for (BlockDb member : members) {
-                assertEquals(root, member.engine().ledger().tree().rootAt(blocks));
+                assertEquals(root, member.engine().state().ledger().tree().rootAt(blocks));
             }
             agreed.add(root);
         }
@@ -96,7 +96,7 @@ final class TwoMembers implements AutoCloseable {
         assertEquals(first.engine().head().blocks(), second.engine().head().blocks());
         assertEquals(first.engine().head().lastHash(), second.engine().head().lastHash());
         assertEquals(
-                first.engine().catalog().declared(), second.engine().catalog().declared());
+                first.engine().state().catalog().declared(), second.engine().state().catalog().declared());
         for (BlockDb member : members) {
             VerifyReport report = member.verify((done, total, blocks) -> {});
             assertEquals(List.of(), report.failures());

@@ -70,11 +70,11 @@ class UniqueMembersTest {
             if (i % 50 < 40) {
                 catchUp();
                 assertEquals(expected, accepted(troubled.engine.apply(proposal)), "proposal " + i);
-                troubled.engine.publishAll();
+                troubled.engine.state().publishAll();
             }
             assertEquals(expected, accepted(steady.engine.apply(proposal)), "proposal " + i);
             if (random.nextInt(10) == 0) {
-                steady.engine.publishAll();
+                steady.engine.state().publishAll();
             }
             if (i % 17 == 16) {
                 reopen(i / 17 % 4);
@@ -82,7 +82,7 @@ class UniqueMembersTest {
         }
         assertTrue(
                 refused > PROPOSALS / 10 && sequence > PROPOSALS / 2, refused + " refused, " + sequence + " entries");
-        steady.engine.publishAll();
+        steady.engine.state().publishAll();
         VerifyReport report = steady.db.verify((done, total, blocks) -> {});
         assertTrue(report.valid(), report::toString);
     }
@@ -137,7 +137,7 @@ class UniqueMembersTest {
         LedgerPoint head = troubled.engine.head();
         for (LedgerBlock block : steady.blocksFrom(head == null ? 0 : head.blocks())) {
             troubled.engine.appendVerified(block);
-            troubled.engine.publishAll();
+            troubled.engine.state().publishAll();
         }
         assertEquals(steady.engine.head().lastHash(), troubled.engine.head().lastHash());
     }

@@ -62,7 +62,7 @@ class VectorsReplayTest {
         int blocks = (int) engine.engine.head().blocks();
         byte[] hashes = new byte[blocks * Hash.LENGTH];
         for (int i = 0; i < blocks; i++) {
-            engine.engine.ledger().blockAtHeight(i).hash().copyTo(hashes, i * Hash.LENGTH);
+            engine.engine.state().ledger().blockAtHeight(i).hash().copyTo(hashes, i * Hash.LENGTH);
         }
         return MerkleTree.root(hashes, blocks);
     }

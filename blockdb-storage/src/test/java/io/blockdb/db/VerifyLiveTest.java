@@ -113,7 +113,7 @@ class VerifyLiveTest {
                     .sequence();
             assertTrue(db.verify((done, total, blocks) -> {}).valid());
             // The effect of a bit that flipped in memory: an entry that is in no block.
-            db.engine()
+            db.engine().state()
                     .index()
                     .insert(TableName.DEFAULT, "c".getBytes(UTF_8), 0, 1, sequence, 1, 0, "2".getBytes(UTF_8), null);
             VerifyReport report = db.verify((done, total, blocks) -> {});

@@ -167,7 +167,7 @@ final class Workload {
     /** Freezes the memtable and waits until it is flushed and nothing is left to compact, or until that has failed. */
     void flush() {
         Engine engine = db().engine();
-        engine.index().freeze(java.util.Objects.requireNonNull(engine.head()));
+        engine.state().index().freeze(java.util.Objects.requireNonNull(engine.head()));
         new Quiet(db()).await();
     }
 
@@ -271,7 +271,7 @@ final class Workload {
 
     /** Compares the ledger tree, if it is available, with the blocks: its root, and the path of each block. */
     static void checkTree(BlockDb database) throws IOException {
-        Ledger ledger = database.engine().ledger();
+        Ledger ledger = database.engine().state().ledger();
         if (ledger.tree().failure() != null) {
             return;
         }

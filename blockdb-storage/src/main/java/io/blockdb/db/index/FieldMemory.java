@@ -29,9 +29,9 @@ public final class FieldMemory {
     private final Lock ofUnique = new ReentrantLock(true);
     private final Lock ofOthers = new ReentrantLock(true);
 
-    /** @param memtableMemory bytes of all memtables together */
-    public FieldMemory(long memtableMemory) {
-        this.bytesMax = Math.max(BYTES_MIN, memtableMemory / 4);
+    /** @param memtableMemory bytes of all memtables together; at most a third of the heap counts */
+    FieldMemory(long memtableMemory) {
+        this.bytesMax = Math.max(BYTES_MIN, Math.min(memtableMemory, Runtime.getRuntime().maxMemory() / 3) / 4);
     }
 
     /** Bytes in use. */

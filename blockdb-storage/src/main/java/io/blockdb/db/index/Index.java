@@ -133,7 +133,7 @@ public final class Index implements AutoCloseable {
     }
 
     /** The part of the memtables' memory that the indexes of fields take. */
-    public FieldMemory fieldMemory() {
+    FieldMemory fieldMemory() {
         return fields;
     }
 

@@ -16,13 +16,13 @@ public final class MemtableMemory {
 
     private final FieldMemory fields;
 
-    /** @param fields the part of it that the indexes of fields take */
-    public MemtableMemory(long bytesMax, FieldMemory fields) {
+    public MemtableMemory(long bytesMax) {
         this.bytesMax = bytesMax;
-        this.fields = fields;
+        this.fields = new FieldMemory(bytesMax);
     }
 
-    public FieldMemory fields() {
+    /** The part that the indexes of fields take. */
+    FieldMemory fields() {
         return fields;
     }
 

@@ -1,0 +1,154 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.Applied;
+import io.blockdb.db.Timings;
+import io.blockdb.db.Proposal;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.IndexHit;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.Position;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.Index;
+import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.rules.BatchDecider;
+import io.blockdb.db.rules.Catalog;
+import io.blockdb.db.rules.OpenParts;
+import io.blockdb.db.rules.ScannedErasures;
+import io.blockdb.db.rules.ShardsTable;
+import io.blockdb.db.rules.Standing;
+import io.blockdb.db.rules.VerifiedBlock;
+import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.DiskFullException;
+import io.blockdb.ledger.ErasedValues;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.ledger.NotBegunException;
+import io.blockdb.proof.BlockHeader;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.locks.Lock;
+import org.jspecify.annotations.Nullable;
+import io.blockdb.db.rules.UniqueIndexes;
+
+/**
+ * Decides proposals, appends their blocks and indexes them. {@code Engine} has the contract.
+ *
+ * <p>Threading: any thread. Calls exclude each other.
+ */
+public final class Appender {
+    private final LedgerState state;
+    private final Ledger ledger;
+    private final Index index;
+    private final Catalog catalog;
+    private final Timings timings;
+    private final UniqueIndexes unique;
+    private final BlockIndexer indexer;
+    private final LastBlock lastBlock;
+
+    public Appender(LedgerState state, UniqueIndexes unique) {
+        this.state = state;
+        this.ledger = state.ledger();
+        this.index = state.index();
+        this.catalog = state.catalog();
+        this.timings = state.timings();
+        this.unique = unique;
+        this.indexer = new BlockIndexer(index, ledger);
+        this.lastBlock = new LastBlock(ledger);
+    }
+
+    public LedgerState state() {
+        return state;
+    }
+
+    /** As {@code Engine.apply}. */
+    public Applied apply(Proposal proposal) throws IOException {
+        return state.change(() -> applyLocked(proposal));
+    }
+
+    private Applied applyLocked(Proposal proposal) throws IOException {
+        long begin = timings.now();
+        LedgerPoint before = ledger.head();
+        ProposedBlock block = new ProposedBlock(
+                proposal,
+                before,
+                state.ledgerId(),
+                new Standing(index, before == null ? null : ledger, lastBlock, before == null ? 0 : before.entries()));
+        BatchDecider decider = block.decide(catalog, unique, state.openParts(), state.level());
+        timings.record(Timings.Stage.DECIDE, begin);
+        // Read before the append: a read that fails must change nothing.
+        List<@Nullable BlockHeader> earlier = block.earlierBlocks(lastBlock);
+        Ledger.Appended appended = null;
+        if (!block.planned().isEmpty()) {
+            appended = append(block, proposal.position());
+            decider.tablesChanged().forEach(catalog::put);
+            state.appended(appended.header().ledgerId(), decider.level());
+            if (decider.level() >= ShardsTable.LEVEL) {
+                state.openParts().remember(headAfterAppend().entries(), decider.openParts());
+            }
+        }
+        state.applied(proposal.position());
+        return new Applied(Outcomes.of(block.decisions(), earlier, appended), appended == null ? null : ledger.head());
+    }
+
+    private Ledger.Appended append(ProposedBlock block, Position position) throws IOException {
+        long begin = timings.now();
+        List<BlockEntry> entries = block.entries();
+        ledger.keepFree(index.unflushedBytes());
+        Ledger.Appended appended = ledger.append(block.header(entries), entries, position);
+        begin = timings.record(Timings.Stage.WRITE, begin);
+        indexer.add(block.planned(), appended, entries);
+        index.blockInserted(headAfterAppend());
+        timings.record(Timings.Stage.INDEX, begin);
+        return appended;
+    }
+
+    private LedgerPoint headAfterAppend() {
+        return Objects.requireNonNull(ledger.head(), "a ledger without a head after an append");
+    }
+
+    /** As {@code Engine.appendVerified}. */
+    public void appendVerified(LedgerBlock block) throws IOException {
+        index.room().await();
+        index.commitLock().lock();
+        try {
+            state.checkWritable();
+            LedgerPoint before = ledger.head();
+            VerifiedBlock verified =
+                    VerifiedBlock.of(block, before == null ? Ledger.GENESIS : before, state.ledgerId(), catalog, state.level());
+            appendChecked(verified);
+        } finally {
+            index.commitLock().unlock();
+        }
+    }
+
+    private void appendChecked(VerifiedBlock verified) throws IOException {
+        LedgerPoint before = ledger.head();
+        try {
+            ledger.keepFree(index.unflushedBytes());
+            long begin = timings.now();
+            Ledger.Appended appended = ledger.append(verified.header(), verified.entries(), verified.position());
+            begin = timings.record(Timings.Stage.WRITE, begin);
+            insert(verified, appended);
+            timings.record(Timings.Stage.INDEX, begin);
+        } catch (IOException e) {
+            state.failUnlessUnchanged(before, e);
+            throw e;
+        } catch (RuntimeException | Error e) {
+            state.fail(e);
+            throw e;
+        }
+    }
+
+    private void insert(VerifiedBlock block, Ledger.Appended appended) {
+        indexer.add(block, appended);
+        index.blockInserted(headAfterAppend());
+        block.tablesChanged().forEach(catalog::put);
+        state.appended(block.header().ledgerId(), block.level());
+        state.applied(block.position());
+    }
+}

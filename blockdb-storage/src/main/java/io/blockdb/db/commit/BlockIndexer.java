@@ -1,0 +1,79 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.db.Planned;
+import io.blockdb.db.index.Index;
+import io.blockdb.db.rules.VerifiedBlock;
+import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.StoredValue;
+import io.blockdb.proof.EntryLeaf;
+import java.util.List;
+
+/**
+ * Adds the entries of a block to the index, right after the block was appended to the ledger.
+ *
+ * <p>Threading: the committer only.
+ */
+final class BlockIndexer {
+    private final Index index;
+    private final Ledger ledger;
+
+    BlockIndexer(Index index, Ledger ledger) {
+        this.index = index;
+        this.ledger = ledger;
+    }
+
+    /** Adds the entries of a block that this engine made. */
+    void add(List<Planned> planned, Ledger.Appended appended, List<BlockEntry> entries) {
+        long first = appended.header().firstSequence();
+        for (int i = 0; i < planned.size(); i++) {
+            Planned entry = planned.get(i);
+            index.insert(
+                    entry.table(),
+                    entry.key(),
+                    0,
+                    entry.key().length,
+                    first + i,
+                    entry.kind(),
+                    entry.expiresAt(),
+                    entry.value(),
+                    ledger.appendedValuePlace(appended, i, entries.get(i)));
+        }
+        if (index.deadRanges().inUse()) {
+            for (Planned entry : planned) {
+                index.deadRanges().inserted(entry.table(), entry.key(), entry.kind());
+            }
+        }
+    }
+
+    /** Adds the entries of a block that another engine made. Their values may have been erased. */
+    void add(VerifiedBlock block, Ledger.Appended appended) {
+        int entries = block.entries().size();
+        for (int i = 0; i < entries; i++) {
+            if (block.entries().get(i).value().isErased()) {
+                index.erasures().lacks(block.header().firstSequence() + i);
+            }
+        }
+        for (int i = 0; i < entries; i++) {
+            EntryLeaf leaf = block.leaf(i);
+            StoredValue value = block.entries().get(i).value();
+            byte[] key = leaf.key();
+            index.insert(
+                    leaf.table(),
+                    key,
+                    0,
+                    key.length,
+                    block.header().firstSequence() + i,
+                    leaf.kind(),
+                    leaf.expiresAt(),
+                    value.isErased() ? new byte[0] : value.value(),
+                    ledger.appendedValuePlace(appended, i, block.entries().get(i)));
+        }
+        if (index.deadRanges().inUse()) {
+            for (int i = 0; i < entries; i++) {
+                EntryLeaf leaf = block.leaf(i);
+                index.deadRanges().inserted(leaf.table(), leaf.key(), leaf.kind());
+            }
+        }
+    }
+}

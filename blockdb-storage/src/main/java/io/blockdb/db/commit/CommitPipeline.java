@@ -1,0 +1,428 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.Batch;
+import io.blockdb.db.Replication;
+import io.blockdb.db.search.FieldIndexes;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.Timings;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Outcome;
+import io.blockdb.db.find.Claims;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Commits batches in groups: collects the waiting batches and hands them to the {@link Replication} together.
+ *
+ * <ol>
+ * <li>A writer encodes and hashes its entries in its own thread and joins the queue.
+ * <li>If no other thread leads, the writer becomes the leader. It takes as many waiting batches as fit into one block
+ *   and replicates them. A single writer does not queue and never waits for another thread.
+ * <li>If another thread leads, the writer waits. A leader continues until its own batch was handed over. Then it wakes
+ *   the first writer in the queue, which leads next.
+ * <li>If no writer leads, a thread of an executor leads for asynchronous batches. Their answers run in the caller's
+ *   executor, because a callback may take long or write again, and must not delay other writers.
+ * </ol>
+ *
+ * <p>Invariants: each batch is answered exactly once. A group never exceeds the size of a block, unless a single batch
+ * does. No batch is forgotten: a thread checks the queue after it stops leading, and a thread that could not lead
+ * joined the queue before that.
+ *
+ * <p>Threading: any thread. An interrupted writer still gets its answer and keeps its interrupt flag.
+ */
+final class CommitPipeline {
+    /** The most bytes of one block, unless a single batch is larger (LEDGER.md, section Block). */
+    private static final long GROUP_BYTES_MAX = 16 << 20;
+
+    /** The most small batches in the queue. A writer that adds another one waits for space. */
+    private static final int QUEUE_MAX = 4096;
+
+    /** The most bytes of all batches in the queue, in units of {@link #ROOM_UNIT}. */
+    private static final int QUEUE_ROOM = 64 << 10;
+
+    /** Space in the queue is counted in units of this many bytes. */
+    private static final int ROOM_UNIT = 1 << 10;
+
+    /** How often {@link #close} checks its condition. */
+    private static final long CLOSING_WAIT_NANOS = 100_000;
+
+    private final LedgerState state;
+    private final FieldIndexes indexes;
+    private final Timings timings;
+    private final Replication replication;
+    private final int groupEntriesMax;
+    private final Executor leaders;
+
+    private final ConcurrentLinkedQueue<Waiting> queue = new ConcurrentLinkedQueue<>();
+    private final Semaphore room = new Semaphore(QUEUE_ROOM, true);
+    private final AtomicBoolean led = new AtomicBoolean();
+    /** Whether {@link #leaders} was asked to lead and has not started yet. */
+    private final AtomicBoolean leaderAsked = new AtomicBoolean();
+    /** Number of groups that were handed over and are not answered yet. */
+    private final AtomicInteger underWay = new AtomicInteger();
+
+    /** Receives the answer to an asynchronous batch. Exactly one of the arguments is null. */
+    @FunctionalInterface
+    interface Answer {
+        void give(@Nullable Commit commit, @Nullable Throwable failure);
+    }
+
+    /**
+     * @param replication commits the groups
+     * @param groupEntriesMax the most entries of one block, unless a single batch has more
+     * @param leaders runs the commits of asynchronous batches; runs a task in the caller's thread if it cannot accept
+     *     it
+     */
+    CommitPipeline(LedgerState state, FieldIndexes indexes, Replication replication, int groupEntriesMax, Executor leaders) {
+        this.state = state;
+        this.indexes = indexes;
+        this.timings = state.timings();
+        this.replication = replication;
+        this.groupEntriesMax = groupEntriesMax;
+        this.leaders = leaders;
+    }
+
+    /** A batch in the queue. The thread that creates this hashes the batch. */
+    private static final class Waiting {
+        final Batch batch;
+        /** The thread that waits for the answer, or null if {@link #taker} gets it. */
+        final @Nullable Thread thread;
+
+        final @Nullable Answer taker;
+        /** When the hashing began, and when it ended, as {@link Timings#now} returned it. */
+        final long begun;
+
+        final long handedIn;
+
+        /** Runs the taker. */
+        final @Nullable Executor answers;
+
+        /** Its claims in unique indexes. Set before it joins the queue. */
+        int claims;
+
+        /** Whether a leader has taken the batch from the queue to replicate it. */
+        private volatile boolean taken;
+
+        private volatile @Nullable Commit commit;
+        private volatile @Nullable Throwable failure;
+
+        Waiting(
+                Batch batch,
+                @Nullable Thread thread,
+                @Nullable Answer taker,
+                @Nullable Executor answers,
+                Timings timings) {
+            this.begun = timings.now();
+            this.batch = batch.prepare();
+            this.handedIn = timings.record(Timings.Stage.HASH, begun);
+            this.thread = thread;
+            this.taker = taker;
+            this.answers = answers;
+        }
+
+        boolean isDone() {
+            return commit != null || failure != null;
+        }
+
+        /** Space that the batch takes in the queue. */
+        int room() {
+            return (int) Math.max(QUEUE_ROOM / QUEUE_MAX, Math.min(QUEUE_ROOM, batch.blockBytes() / ROOM_UNIT));
+        }
+    }
+
+    /**
+     * Commits a batch and waits for the answer.
+     *
+     * @throws RefusedException if the rules refuse the batch; nothing was written
+     * @throws OutcomeUnknownException if writing failed and the batch may or may not be in the ledger
+     * @throws IOException if the batch could not be written; nothing was written
+     */
+    Commit commit(Batch batch) throws IOException {
+        Waiting waiting = new Waiting(batch, Thread.currentThread(), null, null, timings);
+        if (leadAlone()) {
+            commitAlone(waiting);
+        } else {
+            join(waiting);
+        }
+        boolean interrupted = false;
+        while (!waiting.isDone()) {
+            if (!waiting.taken && led.compareAndSet(false, true)) {
+                lead(waiting);
+                wakeNext();
+            } else {
+                LockSupport.park(this);
+                interrupted |= Thread.interrupted();
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        return answer(waiting);
+    }
+
+    /** Commits a single batch without queueing, because nobody else is waiting. */
+    private void commitAlone(Waiting waiting) {
+        waiting.taken = true;
+        try {
+            commitGroup(List.of(waiting));
+        } finally {
+            stopLeading();
+        }
+    }
+
+    /** Whether nobody leads at the moment. */
+    boolean isIdle() {
+        return !led.get();
+    }
+
+    /** Makes the caller the leader, unless another thread leads or waits. It must then call {@link #stopLeading}. */
+    boolean leadAlone() {
+        return queue.isEmpty() && led.compareAndSet(false, true);
+    }
+
+    void stopLeading() {
+        led.set(false);
+        wakeNext();
+    }
+
+    private static Commit answer(Waiting waiting) throws IOException {
+        Throwable failure = waiting.failure;
+        if (failure instanceof IOException e) {
+            throw e;
+        }
+        if (failure instanceof RefusedException e) {
+            e.fillInStackTrace();
+            throw e;
+        }
+        Commit commit = waiting.commit;
+        if (commit == null) {
+            throw new IllegalStateException("a batch without an answer", failure);
+        }
+        return commit;
+    }
+
+    /**
+     * Commits a batch without waiting for the answer. Blocks only while the queue is full.
+     *
+     * @param answers runs the taker
+     */
+    void commitAsync(Batch batch, Executor answers, Answer taker) {
+        join(new Waiting(batch, null, taker, answers, timings));
+        if (!led.get()) {
+            askForLeader();
+        }
+    }
+
+    /** As {@link #commitAsync}, but the batch waits a while for another one, with which it shares its block and its sync. */
+    void commitWithNext(Batch batch, Duration patience, Answer taker) {
+        Waiting waiting = new Waiting(batch, null, taker, Runnable::run, timings);
+        join(waiting);
+        CompletableFuture.delayedExecutor(patience.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
+                .execute(() -> {
+                    if (!waiting.taken) {
+                        askForLeader();
+                    }
+                });
+    }
+
+    private void join(Waiting waiting) {
+        waiting.claims = indexes.claims(waiting.batch.operations());
+        room.acquireUninterruptibly(waiting.room());
+        queue.add(waiting);
+    }
+
+    private void askForLeader() {
+        if (leaderAsked.compareAndSet(false, true)) {
+            try {
+                leaders.execute(this::leadForThoseWhoDoNotWait);
+            } catch (RejectedExecutionException closed) {
+                leadForThoseWhoDoNotWait(); // The database is being closed. This thread answers the late batches.
+            }
+        }
+    }
+
+    /** Leads while no other thread does and the first batch in the queue is asynchronous. */
+    private void leadForThoseWhoDoNotWait() {
+        leaderAsked.set(false);
+        for (Waiting next; (next = queue.peek()) != null; ) {
+            if (next.thread != null) {
+                LockSupport.unpark(next.thread);
+                return;
+            }
+            if (!led.compareAndSet(false, true)) {
+                return;
+            }
+            lead(null);
+        }
+    }
+
+    /** Commits one group, or groups until the leader's own batch was handed over. */
+    private void lead(@Nullable Waiting own) {
+        try {
+            do {
+                replication.awaitRoom();
+                commitGroup(takeGroup());
+            } while (own != null && !own.taken);
+        } finally {
+            led.set(false);
+        }
+    }
+
+    private void wakeNext() {
+        Waiting next = queue.peek();
+        if (next == null) {
+            return;
+        }
+        if (next.thread != null) {
+            LockSupport.unpark(next.thread);
+        } else {
+            askForLeader();
+        }
+    }
+
+    private void commitGroup(List<Waiting> group) {
+        if (group.isEmpty()) {
+            return;
+        }
+        List<Batch> batches = new ArrayList<>(group.size());
+        for (Waiting waiting : group) {
+            timings.record(Timings.Stage.QUEUE, waiting.handedIn);
+            batches.add(waiting.batch);
+        }
+        underWay.incrementAndGet();
+        CompletableFuture<?> unused = replicate(batches).whenComplete((outcomes, failure) -> {
+            try {
+                if (failure == null) {
+                    answer(group, outcomes);
+                } else {
+                    fail(group, failure);
+                }
+            } catch (RuntimeException | Error e) {
+                fail(group, e);
+            } finally {
+                underWay.decrementAndGet();
+            }
+        });
+    }
+
+    private CompletableFuture<List<Outcome>> replicate(List<Batch> batches) {
+        try {
+            state.checkWritable();
+            return replication.replicate(batches);
+        } catch (ReadOnlyException | RuntimeException | Error e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private List<Waiting> takeGroup() {
+        List<Waiting> group = new ArrayList<>();
+        long entries = 0;
+        long bytes = 0;
+        long claims = 0;
+        for (Waiting next; (next = queue.peek()) != null; ) {
+            entries += next.batch.operations().size() + (next.batch.requestId() == null ? 0 : 1);
+            bytes += next.batch.blockBytes();
+            claims += next.claims;
+            if (!group.isEmpty()
+                    && (entries > groupEntriesMax || bytes > GROUP_BYTES_MAX || claims > Claims.BATCH_MAX)) {
+                break;
+            }
+            next.taken = true;
+            group.add(next);
+            queue.remove();
+            room.release(next.room());
+        }
+        return group;
+    }
+
+    private void answer(List<Waiting> group, List<Outcome> outcomes) {
+        for (int i = 0; i < group.size(); i++) {
+            Outcome outcome = outcomes.get(i);
+            Waiting waiting = group.get(i);
+            timings.record(Timings.Stage.TOTAL, waiting.begun);
+            if (outcome instanceof Outcome.Committed committed) {
+                answer(waiting, committed.commit(), null);
+            } else if (outcome instanceof Outcome.Refused refused) {
+                answer(waiting, null, refused.reason());
+            }
+        }
+    }
+
+    private void fail(List<Waiting> group, Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        IOException answer = cause instanceof IOException e ? e : LocalReplication.outcomeUnknown(failure);
+        for (Waiting waiting : group) {
+            if (!waiting.isDone()) {
+                answer(waiting, null, answer);
+            }
+        }
+    }
+
+    private void answer(Waiting waiting, @Nullable Commit commit, @Nullable Throwable failure) {
+        waiting.commit = commit;
+        waiting.failure = failure;
+        Thread thread = waiting.thread;
+        Answer taker = waiting.taker;
+        Executor answers = waiting.answers;
+        if (taker != null && answers != null) {
+            give(taker, commit, failure, answers);
+        } else if (thread != Thread.currentThread()) {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    private static void give(Answer taker, @Nullable Commit commit, @Nullable Throwable failure, Executor answers) {
+        try {
+            answers.execute(() -> taker.give(commit, failure));
+        } catch (RejectedExecutionException closed) {
+            // The caller has shut down its executor. It still gets the answer.
+            taker.give(commit, failure);
+        }
+    }
+
+    /** Waits until all batches are answered, then stops the engine, which refuses later ones. */
+    void close() {
+        boolean interrupted = awaitUntil(() -> led.compareAndSet(false, true));
+        try {
+            while (!queue.isEmpty()) {
+                commitGroup(takeGroup());
+            }
+            interrupted |= awaitUntil(() -> underWay.get() == 0);
+            state.stop();
+        } finally {
+            led.set(false);
+        }
+        wakeNext();
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Waits for a condition. Returns whether the thread was interrupted meanwhile. */
+    private boolean awaitUntil(BooleanSupplier condition) {
+        boolean interrupted = false;
+        while (!condition.getAsBoolean()) {
+            LockSupport.parkNanos(this, CLOSING_WAIT_NANOS);
+            interrupted |= Thread.interrupted();
+        }
+        return interrupted;
+    }
+}

@@ -1,0 +1,59 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.base.TableName;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Values by table and key. Keys are in the order of their unsigned bytes.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class KeyMap<V> {
+    private final Map<TableName, NavigableMap<byte[], V>> tables = new TreeMap<>();
+
+    /** Receives the values in order. */
+    @FunctionalInterface
+    public interface Visitor<V> {
+        void visit(TableName table, byte[] key, V value) throws IOException;
+    }
+
+    public @Nullable V get(TableName table, byte[] key) {
+        NavigableMap<byte[], V> keys = tables.get(table);
+        return keys == null ? null : keys.get(key);
+    }
+
+    /** Sets the value of a key, or removes the key if the value is null. Returns the previous value. */
+    public @Nullable V set(TableName table, byte[] key, @Nullable V value) {
+        NavigableMap<byte[], V> keys = tables.computeIfAbsent(table, name -> new TreeMap<>(Arrays::compareUnsigned));
+        return value == null ? keys.remove(key) : keys.put(key, value);
+    }
+
+    /** The first key that is greater than {@code key}, with its value, or null. An empty key is less than all others. */
+    public Map.@Nullable Entry<byte[], V> after(TableName table, byte[] key) {
+        NavigableMap<byte[], V> keys = tables.get(table);
+        return keys == null ? null : keys.higherEntry(key);
+    }
+
+    /** The first key that is not less than {@code key}, with its value, or null. */
+    public Map.@Nullable Entry<byte[], V> from(TableName table, byte[] key) {
+        NavigableMap<byte[], V> keys = tables.get(table);
+        return keys == null ? null : keys.ceilingEntry(key);
+    }
+
+    public void forEach(Visitor<V> visitor) throws IOException {
+        for (Map.Entry<TableName, NavigableMap<byte[], V>> table : tables.entrySet()) {
+            for (Map.Entry<byte[], V> key : table.getValue().entrySet()) {
+                visitor.visit(table.getKey(), key.getKey(), key.getValue());
+            }
+        }
+    }
+
+    public boolean isEmpty() {
+        return tables.values().stream().allMatch(Map::isEmpty);
+    }
+}

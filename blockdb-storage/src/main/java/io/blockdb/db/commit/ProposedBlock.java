@@ -1,0 +1,123 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.db.Planned;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.Batch;
+import io.blockdb.db.OpenPart;
+import io.blockdb.db.Proposal;
+import io.blockdb.db.Decision;
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.rules.BatchDecider;
+import io.blockdb.db.rules.Catalog;
+import io.blockdb.db.rules.Genesis;
+import io.blockdb.db.rules.OpenParts;
+import io.blockdb.db.rules.ShardsTable;
+import io.blockdb.db.rules.Standing;
+import io.blockdb.db.rules.UniqueIndexes;
+import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.proof.BlockHeader;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.MerkleTree;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns a proposal into the next block: decides its batches, and encodes the entries of the accepted ones. Writes nothing.
+ *
+ * <p>Threading: the committer only.
+ */
+final class ProposedBlock {
+    private final Proposal proposal;
+    private final LedgerPoint before;
+    private final @Nullable LedgerId ledgerId;
+    private final Standing standing;
+    private final long timestamp;
+    private final List<Decision> decisions;
+
+    /** {@code head} and {@code ledgerId} are null if the ledger has no block yet. */
+    ProposedBlock(Proposal proposal, @Nullable LedgerPoint head, @Nullable LedgerId ledgerId, Standing standing) {
+        this.proposal = proposal;
+        this.before = head == null ? Ledger.GENESIS : head;
+        this.ledgerId = head == null ? proposal.ledgerId() : ledgerId;
+        this.standing = standing;
+        this.timestamp = Math.max(proposal.timestamp(), before.timestamp());
+        this.decisions = new ArrayList<>(proposal.batches().size());
+    }
+
+    /** Decides all batches. The result tells which tables and which level they leave. */
+    BatchDecider decide(Catalog catalog, UniqueIndexes unique, OpenParts parts, int level) throws IOException {
+        List<OpenPart> open = level < ShardsTable.LEVEL ? List.of() : parts.at(before.entries());
+        BatchDecider decider =
+                new BatchDecider(standing, catalog, unique, open, level, ledgerId, timestamp, proposal.timestamp());
+        for (Batch batch : proposal.batches()) {
+            String unfit = timestamp > EntryLeaf.NUMBER_MAX
+                    ? "the proposal's time " + timestamp
+                            + " is over 2^53 - 1; correct the clock of the node that proposes"
+                    : Genesis.problem(
+                            batch,
+                            !before.isGenesis(),
+                            proposal.ledgerId() != null,
+                            planned().isEmpty());
+            decisions.add(
+                    unfit == null
+                            ? decider.decide(batch)
+                            : new Decision.Refused(new RefusedException(Reason.INVALID, List.of(), unfit)));
+        }
+        return decider;
+    }
+
+    List<Decision> decisions() {
+        return decisions;
+    }
+
+    /** What the accepted batches add. */
+    List<Planned> planned() {
+        return standing.planned();
+    }
+
+    /** For each decision that names a batch of an earlier block, the header of that block; null for the others. */
+    List<@Nullable BlockHeader> earlierBlocks(LastBlock lastBlock) throws IOException {
+        List<@Nullable BlockHeader> headers = new ArrayList<>(decisions.size());
+        for (Decision decision : decisions) {
+            headers.add(
+                    decision instanceof Decision.Existing existing && existing.sequence() < standing.firstSequence()
+                            ? lastBlock.of(existing.sequence()).header()
+                            : null);
+        }
+        return headers;
+    }
+
+    /** Encodes what is planned. */
+    List<BlockEntry> entries() {
+        List<Planned> planned = planned();
+        List<BlockEntry> entries = new ArrayList<>(planned.size());
+        for (int i = 0; i < planned.size(); i++) {
+            entries.add(planned.get(i).encode(standing.author(i), standing.isJoined(i)));
+        }
+        return entries;
+    }
+
+    /** The header of the block with the {@link #entries}. */
+    BlockHeader header(List<BlockEntry> entries) {
+        byte[] hashes = new byte[entries.size() * Hash.LENGTH];
+        for (int i = 0; i < entries.size(); i++) {
+            System.arraycopy(entries.get(i).leafHash(), 0, hashes, i * Hash.LENGTH, Hash.LENGTH);
+        }
+        return new BlockHeader(
+                entries.size(),
+                before.blocks(),
+                before.entries(),
+                timestamp,
+                Objects.requireNonNull(ledgerId),
+                before.lastHash(),
+                MerkleTree.root(hashes, entries.size()));
+    }
+}

@@ -1,0 +1,92 @@
+package io.blockdb.db.open;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.IndexHit;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.Index;
+import io.blockdb.db.index.IndexMaintenance;
+import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.index.StoredIndex;
+import io.blockdb.db.rules.Catalog;
+import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.TablesTable;
+import io.blockdb.db.signing.AnchorEvidence;
+import io.blockdb.io.Environment;
+import io.blockdb.io.FileSystem;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.manifest.Manifest;
+import io.blockdb.manifest.SstableInfo;
+import io.blockdb.manifest.Version;
+import io.blockdb.sstable.PageCache;
+import io.blockdb.sstable.SstableCache;
+import io.blockdb.sstable.SstableFormat;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reads what an open database keeps in memory of its system tables: the level, the tables and the erasures. */
+final class SystemEntries {
+    private SystemEntries() {}
+
+    /** Reads the level of the rules and checks that this version knows it. */
+    static int checkLevel(Ledger ledger, Index index) throws IOException {
+        IndexHit format = index.get(SystemTables.FORMAT, LevelTable.KEY, Long.MAX_VALUE);
+        return LevelTable.requireKnown(
+                format == null
+                        ? LevelTable.FIRST
+                        : LevelTable.parse(IndexValue.decode(format).read(ledger)));
+    }
+
+    static void loadTables(Ledger ledger, Index index, Catalog catalog) throws IOException {
+        TableName tables = SystemTables.TABLES;
+        try (EntryCursor cursor = index.cursor(tables)) {
+            byte[] last = new byte[0];
+            for (boolean there = cursor.first(); there; there = cursor.next()) {
+                byte[] key = Arrays.copyOfRange(
+                        cursor.keyArray(), cursor.keyOffset(), cursor.keyOffset() + cursor.keyLength());
+                if (!Arrays.equals(key, last)) {
+                    IndexValue value =
+                            IndexValue.decode(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength());
+                    catalog.put(TablesTable.parse(key, value.read(ledger)));
+                    last = key;
+                }
+            }
+        }
+    }
+
+    /**
+     * Registers the erasures in the SSTables that the manifest does not record as carried out. The replay has already
+     * registered those after the SSTables.
+     */
+    static void loadErasures(Index index, Version version) throws IOException {
+        LedgerPoint reached = version.reached();
+        if (!index.isReadable()) {
+            return;
+        }
+        if (reached == null || version.erasuresDoneThrough() >= reached.entries()) {
+            if (index.hasEntries(SystemTables.ERASURES)) {
+                index.erasures().known();
+            }
+            return;
+        }
+        try (EntryCursor cursor = index.cursor(SystemTables.ERASURES)) {
+            for (boolean there = cursor.first(); there; there = cursor.next()) {
+                index.erasures()
+                        .applied(
+                                cursor.sequence(),
+                                SystemTables.erasedSequence(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength()));
+            }
+        }
+    }
+}

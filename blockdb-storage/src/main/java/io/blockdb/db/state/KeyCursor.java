@@ -1,0 +1,401 @@
+package io.blockdb.db.state;
+
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Revision;
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.KeyBytes;
+import io.blockdb.base.TableName;
+import io.blockdb.db.index.DeadRun;
+import io.blockdb.db.index.Index;
+import io.blockdb.db.index.IndexValue;
+import io.blockdb.ledger.ValuePlace;
+import io.blockdb.memtable.Memtable;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Iterates over the keys of a table that a {@link View} sees. {@code Cursor} has the contract.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class KeyCursor implements Closeable {
+    /** After this many revisions of a key, the cursor seeks instead of stepping. */
+    private static final int REVISIONS_WALKED_MAX = 8;
+
+    private final View view;
+    private final EntryCursor entries;
+    private final Index index;
+    private final Memtable newestCovered;
+    private final TableName table;
+    private final KeyRange range;
+    private final IntConsumer work;
+    private boolean started;
+    private boolean closed;
+
+    /** Whether {@link #entries} is at the last entry before the current key, or invalid because there is none. */
+    private boolean entriesBefore;
+
+    /** Whether {@link #entries} is at the revision that this cursor shows. */
+    private boolean entriesAtKey;
+
+    /** The current key, or null; the next key may overwrite it. The next two fields belong to its newest revision. */
+    private byte @Nullable [] key;
+
+    private long sequence;
+    private @Nullable IndexValue value;
+
+    /** The skipped keys. Most cursors meet none. */
+    private @Nullable DeadRun run;
+
+    /**
+     * @param newestCovered the newest memtable that {@code entries} covers, or an older one
+     * @param work is told about each key on the way forward; an exception that it throws ends the move
+     */
+    public KeyCursor(
+            View view,
+            Index index,
+            Memtable newestCovered,
+            EntryCursor entries,
+            TableName table,
+            KeyRange range,
+            IntConsumer work) {
+        this.view = view;
+        this.entries = entries;
+        this.index = index;
+        this.newestCovered = newestCovered;
+        this.table = table;
+        this.range = range;
+        this.work = work;
+    }
+
+    public boolean valid() {
+        return key != null;
+    }
+
+    public boolean first() throws IOException {
+        byte[] from = range.from();
+        return seek(from == null ? new byte[0] : from);
+    }
+
+    public boolean last() throws IOException {
+        begin();
+        byte[] to = range.to();
+        return settleBackward(to == null ? entries.last() : entries.seekBefore(to, Long.MAX_VALUE));
+    }
+
+    public boolean seek(byte[] target) throws IOException {
+        begin();
+        byte[] from = range.from();
+        byte[] start = from != null && Arrays.compareUnsigned(target, from) < 0 ? from : target;
+        return settleForward(start.length == 0 ? entries.first() : entries.seek(start, Long.MAX_VALUE));
+    }
+
+    public boolean next() throws IOException {
+        checkOpen();
+        if (!started) {
+            return first();
+        }
+        boolean isAtKey = entriesAtKey;
+        begin();
+        byte[] current = key;
+        if (current == null) {
+            return false;
+        }
+        if (!isAtKey) {
+            return settleForward(pass(current));
+        }
+        boolean there = entries.next();
+        return (there && takeIfPlain(current)) || settleForward(passOlder(current, there));
+    }
+
+    /** The usual step of a scan: takes the current entry if it has another key than before, and that key is present. */
+    private boolean takeIfPlain(byte[] before) throws IOException {
+        EntryCursor entry = entries.source();
+        byte[] array = entry.keyArray();
+        int offset = entry.keyOffset();
+        int length = entry.keyLength();
+        long itsSequence = entry.sequence();
+        if (itsSequence >= view.entries()
+                || !endsBehind(array, offset, length)
+                || (length == before.length && KeyBytes.shared(array, offset, before, 0, length) == length)) {
+            return false;
+        }
+        IndexValue found = IndexValue.decode(entry.valueArray(), entry.valueOffset(), entry.valueLength());
+        if (view.hides(found)) {
+            return false;
+        }
+        byte[] taken = length == before.length ? before : new byte[length];
+        KeyBytes.copy(array, offset, taken, 0, length);
+        entriesAtKey = true;
+        return take(taken, itsSequence, found);
+    }
+
+    public boolean previous() throws IOException {
+        checkOpen();
+        if (!started) {
+            return last();
+        }
+        boolean isBefore = entriesBefore;
+        begin();
+        byte[] current = key;
+        return current != null
+                && settleBackward(isBefore ? entries.valid() : entries.seekBefore(current, Long.MAX_VALUE));
+    }
+
+    private void begin() {
+        checkOpen();
+        started = true;
+        entriesAtKey = false;
+        entriesBefore = false;
+    }
+
+    /** Moves the entries past all revisions of a key. */
+    private boolean pass(byte[] passed) throws IOException {
+        return passOlder(passed, entries.valid() && isAt(passed) ? entries.next() : entries.seek(passed, -1));
+    }
+
+    private boolean passOlder(byte[] passed, boolean atEntry) throws IOException {
+        boolean there = atEntry;
+        int steps = 0;
+        while (there && isAt(passed)) {
+            there = ++steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(passed, -1);
+        }
+        return there;
+    }
+
+    /** Finds the first present key, starting at the current entry. */
+    private boolean settleForward(boolean atEntry) throws IOException {
+        boolean there = atEntry;
+        try {
+            while (there && endsBehind(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
+                work.accept(1);
+                byte[] candidate = currentKey();
+                boolean changedLater = entries.sequence() >= view.entries();
+                if (changedLater) {
+                    endRun(candidate);
+                    there = passNewer(candidate);
+                    if (!there || !isAt(candidate)) {
+                        continue;
+                    }
+                }
+                IndexValue found =
+                        IndexValue.decode(entries.valueArray(), entries.valueOffset(), entries.valueLength());
+                if (!view.hides(found)) {
+                    endRun(candidate);
+                    entriesAtKey = true;
+                    return take(candidate, entries.sequence(), found);
+                }
+                DeadRun passed = run(true);
+                byte[] bound = changedLater ? null : passed.add(candidate, entries.sequence(), found.expiredAt());
+                there = bound == null ? pass(candidate) : passed.seek(entries, bound);
+            }
+            endRun(there ? currentKey() : null);
+        } finally {
+            closeRun();
+        }
+        return takeNone();
+    }
+
+    /** Moves the entries past the revisions of a key that are newer than the view. */
+    private boolean passNewer(byte[] passed) throws IOException {
+        boolean there = entries.next();
+        for (int steps = 1; there && isAt(passed) && entries.sequence() >= view.entries(); steps++) {
+            there = steps < REVISIONS_WALKED_MAX ? entries.next() : entries.seek(passed, view.entries() - 1);
+        }
+        return there;
+    }
+
+    /** Finds the last present key, starting at the current entry and going back. */
+    private boolean settleBackward(boolean atEntry) throws IOException {
+        boolean there = atEntry;
+        try {
+            while (there && beginsAtOrBefore(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
+                byte[] candidate = currentKey();
+                Shown shown = passBackward(candidate);
+                there = entries.valid();
+                if (shown.changedLater()) {
+                    endRun(candidate);
+                }
+                IndexValue found = shown.value();
+                if (found == null) {
+                    continue;
+                }
+                if (!view.hides(found)) {
+                    endRun(candidate);
+                    entriesBefore = true;
+                    return take(candidate, shown.sequence(), found);
+                }
+                DeadRun passed = run(false);
+                byte[] bound = shown.changedLater() ? null : passed.add(candidate, shown.sequence(), found.expiredAt());
+                there = bound == null ? there : passed.seek(entries, bound);
+            }
+            endRun(null);
+        } finally {
+            closeRun();
+        }
+        return takeNone();
+    }
+
+    /**
+     * The newest revision of a key that the view sees.
+     *
+     * @param value null if the view sees no revision
+     * @param changedLater whether the key has newer revisions
+     */
+    private record Shown(@Nullable IndexValue value, long sequence, boolean changedLater) {}
+
+    /** Moves the entries from the oldest revision of a key to the entry before the key. */
+    private Shown passBackward(byte[] passed) throws IOException {
+        IndexValue found = null;
+        long foundSequence = -1;
+        boolean changedLater = false;
+        int steps = 0;
+        do {
+            if (steps++ == REVISIONS_WALKED_MAX) {
+                Shown shown = changedLater ? new Shown(found, foundSequence, true) : newest(passed);
+                entries.seekBefore(passed, Long.MAX_VALUE);
+                return shown;
+            }
+            changedLater = entries.sequence() >= view.entries();
+            if (!changedLater) {
+                found = copyOfValue();
+                foundSequence = entries.sequence();
+            }
+        } while (entries.previous() && isAt(passed));
+        return new Shown(found, foundSequence, changedLater);
+    }
+
+    /** Seeks the newest revision that the view sees. The key must have one. */
+    private Shown newest(byte[] sought) throws IOException {
+        entries.seek(sought, Long.MAX_VALUE);
+        boolean changedLater = entries.sequence() >= view.entries();
+        if (changedLater) {
+            entries.seek(sought, view.entries() - 1);
+        }
+        return new Shown(copyOfValue(), entries.sequence(), changedLater);
+    }
+
+    /** A copy of the current index value, which stays valid when the entries move on. */
+    private IndexValue copyOfValue() throws IOException {
+        byte[] copy = Arrays.copyOfRange(
+                entries.valueArray(), entries.valueOffset(), entries.valueOffset() + entries.valueLength());
+        return IndexValue.decode(copy, 0, copy.length);
+    }
+
+    private DeadRun run(boolean forward) {
+        DeadRun current = run;
+        if (current == null || current.isForward() != forward) {
+            current = new DeadRun(index, newestCovered, view.entries(), view.timeMicros(), table, forward);
+            run = current;
+        }
+        return current;
+    }
+
+    /** Ends the run of skipped keys. {@code next} is the key after them, or null. */
+    private void endRun(byte @Nullable [] next) {
+        if (run != null) {
+            run.end(next);
+        }
+    }
+
+    private void closeRun() {
+        if (run != null) {
+            run.close();
+        }
+    }
+
+    private boolean take(byte[] taken, long itsSequence, IndexValue itsValue) {
+        key = taken;
+        sequence = itsSequence;
+        value = itsValue;
+        return true;
+    }
+
+    private boolean takeNone() throws IOException {
+        key = null;
+        value = null;
+        view.checkComplete();
+        return false;
+    }
+
+    /** Whether a key is before the upper bound. */
+    private boolean endsBehind(byte[] array, int offset, int length) {
+        byte[] end = range.to();
+        return end == null || Arrays.compareUnsigned(array, offset, offset + length, end, 0, end.length) < 0;
+    }
+
+    /** Whether a key is at or after the lower bound. */
+    private boolean beginsAtOrBefore(byte[] array, int offset, int length) {
+        byte[] start = range.from();
+        return start == null || Arrays.compareUnsigned(array, offset, offset + length, start, 0, start.length) >= 0;
+    }
+
+    private byte[] currentKey() {
+        return Arrays.copyOfRange(entries.keyArray(), entries.keyOffset(), entries.keyOffset() + entries.keyLength());
+    }
+
+    private boolean isAt(byte[] other) {
+        return Arrays.equals(
+                entries.keyArray(),
+                entries.keyOffset(),
+                entries.keyOffset() + entries.keyLength(),
+                other,
+                0,
+                other.length);
+    }
+
+    public byte[] key() {
+        byte[] current = key;
+        if (current == null) {
+            throw new IllegalStateException("the cursor is at no key");
+        }
+        byte[] copy = new byte[current.length];
+        KeyBytes.copy(current, 0, copy, 0, copy.length);
+        return copy;
+    }
+
+    public long sequence() {
+        current();
+        return sequence;
+    }
+
+    public byte[] value() throws IOException {
+        IndexValue found = current();
+        ValuePlace place = found.place();
+        return place == null ? found.inlineValue() : view.placedValue(place, found, sequence);
+    }
+
+    public Revision revision() throws IOException {
+        return view.revision(table, key(), sequence, current());
+    }
+
+    /** The length of the value, which is not read for this. Requires {@link #valid}. */
+    public int valueLength() {
+        return current().valueLength();
+    }
+
+    private IndexValue current() {
+        IndexValue found = value;
+        if (found == null) {
+            throw new IllegalStateException("the cursor is at no key");
+        }
+        return found;
+    }
+
+    private void checkOpen() {
+        if (closed) {
+            throw new IllegalStateException("the cursor is closed");
+        }
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        key = null;
+        value = null;
+        entries.close();
+    }
+}

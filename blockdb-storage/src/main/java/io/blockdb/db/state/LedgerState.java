@@ -1,0 +1,416 @@
+package io.blockdb.db.state;
+
+import io.blockdb.db.Timings;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.index.OpenLedger;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.IndexHit;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.Position;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.Index;
+import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.rules.BatchDecider;
+import io.blockdb.db.rules.Catalog;
+import io.blockdb.db.rules.OpenParts;
+import io.blockdb.db.rules.ScannedErasures;
+import io.blockdb.db.rules.ShardsTable;
+import io.blockdb.db.rules.Standing;
+import io.blockdb.db.rules.VerifiedBlock;
+import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.DiskFullException;
+import io.blockdb.ledger.ErasedValues;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.ledger.NotBegunException;
+import io.blockdb.proof.BlockHeader;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.locks.Lock;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an open database holds: its ledger and index, how far they are applied, synced and published, and whether they
+ * have failed. The committer changes it, and everybody reads it.
+ *
+ * <p>Threading: any thread. Changes and publications exclude each other.
+ */
+public final class LedgerState implements OpenLedger {
+    private final Ledger ledger;
+    private final Index index;
+    private final Catalog catalog;
+    private final OpenParts openParts;
+    private final boolean readOnly;
+    private final Timings timings;
+    private final Lock commitLock;
+
+    private final Publication publication;
+
+    /** Changed under {@link #commitLock}. */
+    private volatile int level;
+
+    /** Held while syncing, so that {@link #syncedPosition} never decreases. */
+    private final Object syncLock = new Object();
+
+    private final @Nullable CorruptionException damage;
+
+    private volatile @Nullable LedgerId ledgerId;
+    private volatile Position appliedPosition;
+    private volatile Position syncedPosition;
+    private volatile @Nullable Throwable failure;
+    private volatile boolean stopped;
+
+    /** Null if the database is open for writing. */
+    private volatile @Nullable Following follower;
+
+    /** Work that may append a block. */
+    @FunctionalInterface
+    public interface Change<T> {
+        T run() throws IOException;
+    }
+
+    /** Moves a read-only database to the present. */
+    @FunctionalInterface
+    public interface Following {
+        /** Returns whether there are new entries. */
+        boolean refresh() throws IOException;
+    }
+
+    /**
+     * @param seen the end of what readers see
+     * @param damage where the ledger is damaged; null if it is whole or open for writing
+     */
+    public LedgerState(
+            Ledger ledger,
+            Index index,
+            Catalog catalog,
+            int level,
+            @Nullable LedgerId ledgerId,
+            boolean readOnly,
+            Timings timings,
+            @Nullable LedgerPoint seen,
+            @Nullable CorruptionException damage) {
+        this.ledger = ledger;
+        this.index = index;
+        this.commitLock = index.commitLock();
+        this.catalog = catalog;
+        this.openParts = new OpenParts(index, ledger);
+        this.level = level;
+        this.ledgerId = ledgerId;
+        this.readOnly = readOnly;
+        this.timings = timings;
+        LedgerPoint head = ledger.head();
+        this.appliedPosition = head == null ? Position.NONE : head.position();
+        this.syncedPosition = appliedPosition;
+        this.publication = new Publication(index, seen);
+        this.damage = damage;
+    }
+
+    @Override
+    public Ledger ledger() {
+        return ledger;
+    }
+
+    @Override
+    public Index index() {
+        return index;
+    }
+
+    public OpenParts openParts() {
+        return openParts;
+    }
+
+    public Catalog catalog() {
+        return catalog;
+    }
+
+    public Timings timings() {
+        return timings;
+    }
+
+    /** The level of the rules. */
+    public int level() {
+        return level;
+    }
+
+    /** The ledger's id, or null if the ledger has no block yet. */
+    public @Nullable LedgerId ledgerId() {
+        return ledgerId;
+    }
+
+    /** As {@code Engine.head}. */
+    public @Nullable LedgerPoint head() {
+        return ledger.head();
+    }
+
+    /** As {@code Engine.appliedPosition}. */
+    public Position appliedPosition() {
+        return appliedPosition;
+    }
+
+    /** As {@code Engine.syncedPosition}. */
+    public Position syncedPosition() {
+        return syncedPosition;
+    }
+
+    // ---- Changing
+
+    /** Runs a change as the committer. Blocks and fails as {@code Engine.apply} does. */
+    public <T> T change(Change<T> change) throws IOException {
+        index.room().await();
+        LedgerPoint before = null;
+        commitLock.lock();
+        try {
+            before = ledger.head();
+            checkWritable();
+            return change.run();
+        } catch (DiskFullException | ReadOnlyException e) {
+            throw e;
+        } catch (NotBegunException e) {
+            throw new ReadOnlyException(
+                    "the database accepts no writes now; each write tries again: " + e.getMessage(), e);
+        } catch (IOException e) {
+            failUnlessUnchanged(before, e);
+            throw e;
+        } catch (RuntimeException | Error e) {
+            fail(e);
+            throw e;
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    /** An append that wrote nothing leaves the engine usable. */
+    public void failUnlessUnchanged(@Nullable LedgerPoint before, IOException cause) {
+        if (ledger.failure() != null || !Objects.equals(before, ledger.head())) {
+            fail(cause);
+        }
+    }
+
+    /** Records what a new block has changed. The committer calls this. */
+    public void appended(LedgerId id, int newLevel) {
+        ledgerId = id;
+        level = newLevel;
+    }
+
+    /** Records a proposal that is in the ledger and the index, or has added nothing. The committer calls this. */
+    public void applied(Position position) {
+        appliedPosition = position;
+        publication.add(position, ledger.head());
+    }
+
+    @Override
+    public void sync() throws IOException {
+        long begin = timings.now();
+        synchronized (syncLock) {
+            Position position = appliedPosition;
+            try {
+                ledger.sync();
+            } catch (IOException | RuntimeException | Error e) {
+                fail(e);
+                throw e;
+            }
+            syncedPosition = position;
+        }
+        timings.record(Timings.Stage.SYNC, begin);
+    }
+
+    // ---- What readers see
+
+    /** As {@code Engine.publish}. */
+    public void publish(Position position) {
+        commitLock.lock();
+        try {
+            publication.publish(position);
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    /** Makes all applied proposals visible to readers. */
+    public void publishAll() {
+        commitLock.lock();
+        try {
+            publication.publishAll(ledger.head());
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    public Publication publication() {
+        return publication;
+    }
+
+    /** The end of what readers see. */
+    public Publication.Published published() {
+        return publication.published();
+    }
+
+    @Override
+    public long entries() {
+        return published().entries();
+    }
+
+    /** Sets what moves a read-only database to the present. */
+    public void follow(Following writer) {
+        follower = writer;
+    }
+
+    @Override
+    public boolean refresh() throws IOException {
+        Following behind = follower;
+        return behind != null && behind.refresh();
+    }
+
+    /** Shows readers the ledger up to a point that another process has written and that the index contains. */
+    public void publishFollowed(LedgerPoint head, int newLevel) throws IOException {
+        commitLock.lock();
+        try {
+            ledgerId = ledger.ledgerId();
+            level = newLevel;
+            appliedPosition = head.position();
+            syncedPosition = head.position();
+            publication.publishAll(head);
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    @Override
+    public LedgerCursor blocksFrom(long height) throws IOException {
+        return ledger.blocksFrom(ledger.pointAt(height), erasedValues());
+    }
+
+    @Override
+    public ErasedValues erasedValues() {
+        if (!index.isReadable()) {
+            return new ScannedErasures(ledger);
+        }
+        ErasedValues known = sequence -> index.erasures().any() && erasedBy(sequence, Long.MAX_VALUE) >= 0;
+        Following behind = follower;
+        return behind == null ? known : new FollowedErasures(behind, known);
+    }
+
+    @Override
+    public boolean isErased(long sequence) throws IOException {
+        return erasedBy(sequence, entries() - 1) >= 0;
+    }
+
+    /**
+     * Sequence of the entry that erased a value, or -1. Considers only entries with a sequence of at most {@code
+     * maxSequence}.
+     */
+    public long erasedBy(long sequence, long maxSequence) throws IOException {
+        IndexHit hit = index.get(SystemTables.ERASURES, SystemTables.erasureKey(sequence), maxSequence);
+        return hit == null ? -1 : hit.sequence();
+    }
+
+    // ---- Failures
+
+    @Override
+    public @Nullable CorruptionException damage() {
+        return damage;
+    }
+
+    @Override
+    public void requireWhole() throws CorruptionException {
+        CorruptionException behind = damage;
+        if (behind != null) {
+            throw unreadable(behind);
+        }
+    }
+
+    /** The exception for a read whose answer may be in the damaged part of the ledger. */
+    static CorruptionException unreadable(CorruptionException damage) {
+        return damage.toldAs("the ledger is damaged here, and the answer may be after the damage: " + damage.reason());
+    }
+
+    /** Whether {@link #requireWhole} returns normally. */
+    public boolean isWhole() {
+        return damage == null;
+    }
+
+    /** As {@code Engine.writableBytes}. */
+    public long writableBytes() throws IOException {
+        return ledger.writableBytes(index.unflushedBytes());
+    }
+
+    /** Keeps the first failure. The engine accepts no writes after it. */
+    public void fail(Throwable cause) {
+        if (failure == null) {
+            failure = cause;
+        }
+    }
+
+    @Override
+    public boolean hasFailed() {
+        return failure != null;
+    }
+
+    /** As {@code Engine.writeFailure}. */
+    public @Nullable Throwable writeFailure() {
+        Throwable cause = failure;
+        return cause != null ? cause : index.failure();
+    }
+
+    /** As {@code Engine.upkeepProblem}. */
+    public @Nullable String upkeepProblem() {
+        IOException tree = readOnly ? null : ledger.tree().failure();
+        String problem = index.problem();
+        return tree == null || problem != null
+                ? problem
+                : "there are no proofs until the ledger tree is rebuilt: " + tree.getMessage();
+    }
+
+    /** Accepts no more proposals because the database is being closed. Waits for a proposal that is being applied. */
+    public void stop() {
+        stopped = true;
+        index.stopWaiting();
+        commitLock.lock();
+        try {
+            publication.stop();
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    @Override
+    public void checkWritable() throws ReadOnlyException {
+        if (readOnly) {
+            throw new ReadOnlyException("the database was opened read-only", null);
+        }
+        if (stopped) {
+            throw new ReadOnlyException("the database was closed", null);
+        }
+        Throwable cause = writeFailure();
+        if (cause != null) {
+            throw new ReadOnlyException(
+                    "the database accepts no more writes because one failed: " + cause.getMessage()
+                            + "; close it and open it again",
+                    cause);
+        }
+    }
+
+    /** The erased values of a read-only database. Another process may have erased more than those that are known. */
+    private record FollowedErasures(Following follower, ErasedValues known) implements ErasedValues {
+    @Override
+    public boolean isErased(long sequence) throws IOException {
+        return known.isErased(sequence);
+    }
+
+    @Override
+    public boolean mayBeBehind() {
+        return true;
+    }
+
+    @Override
+    public boolean isErasedByNow(long sequence) throws IOException {
+        follower.refresh();
+        return known.isErased(sequence);
+    }
+}
+}

@@ -1,0 +1,70 @@
+package io.blockdb.ledger;
+
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets a second core help to hash a large batch. The writer goes through the operations from the front, and a thread of
+ * the common pool from the back, until they meet. The writer never waits: it makes each entry that it does not find.
+ *
+ * <p>Threading: created, used and closed by the writer.
+ */
+public final class HashingAhead implements AutoCloseable {
+
+    /** Hashing a smaller batch takes hardly longer than waking a thread. */
+    private static final int BYTES_MIN = 128 << 10;
+
+    private static final boolean HAS_SECOND_CORE = Runtime.getRuntime().availableProcessors() > 1;
+
+    private final IntFunction<@Nullable BlockEntry> maker;
+    private final AtomicReferenceArray<@Nullable BlockEntry> made;
+    private final ForkJoinTask<?> task = ForkJoinTask.adapt(this::run);
+    private volatile boolean met;
+
+    private HashingAhead(int operations, IntFunction<@Nullable BlockEntry> maker) {
+        this.maker = maker;
+        this.made = new AtomicReferenceArray<>(operations);
+    }
+
+    /**
+     * Starts the help, or returns null if it would not pay.
+     *
+     * @param maker encodes and hashes the operation with a number
+     */
+    public static @Nullable HashingAhead start(int operations, long bytes, IntFunction<@Nullable BlockEntry> maker) {
+        if (bytes < BYTES_MIN || operations < 2 || !HAS_SECOND_CORE) {
+            return null;
+        }
+        HashingAhead ahead = new HashingAhead(operations, maker);
+        ForkJoinTask<?> unused = ahead.task.fork();
+        return ahead;
+    }
+
+    /** An invalid operation ends this task. The writer then meets the same exception. */
+    private void run() {
+        for (int i = made.length() - 1; i > 0 && !met; i--) {
+            made.setRelease(i, maker.apply(i));
+        }
+    }
+
+    /** The entry of an operation. The writer asks for them in order. */
+    public @Nullable BlockEntry entry(int operation) {
+        BlockEntry entry = made.getAcquire(operation);
+        if (entry == null) {
+            return maker.apply(operation);
+        }
+        if (!met) {
+            met = true;
+        }
+        return entry;
+    }
+
+    /** Takes the task back if the pool was too busy to begin it. */
+    @Override
+    public void close() {
+        met = true;
+        task.tryUnfork();
+    }
+}

@@ -1,7 +1,5 @@
 package io.blockdb;
 
-import io.blockdb.base.Internal;
-import java.util.TreeMap;
 import static com.tngtech.archunit.core.domain.JavaModifier.PUBLIC;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -12,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
+import io.blockdb.base.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -58,8 +58,8 @@ class ArchitectureTest {
                             "compaction")));
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
-    private static final List<String> PARTS_OF_DB =
-            List.of("format", "find", "index", "rules", "signing", "audit", "copies", "state", "open", "search", "commit");
+    private static final List<String> PARTS_OF_DB = List.of(
+            "format", "find", "index", "rules", "signing", "audit", "copies", "state", "open", "search", "commit");
 
     private static final int CLASSES_OF_PACKAGE_MAX = 55;
 
@@ -162,7 +162,8 @@ class ArchitectureTest {
     @Test
     void internalTypesAreHiddenFromTheJavadoc() throws IOException {
         for (JavaClass type : topLevelClasses().toList()) {
-            String source = Files.readString(Path.of("src/main/java", type.getName().replace('.', '/') + ".java"));
+            String source =
+                    Files.readString(Path.of("src/main/java", type.getName().replace('.', '/') + ".java"));
             assertEquals(type.isAnnotatedWith(Internal.class), source.contains("\n * @hidden\n"), type.getName());
         }
     }

@@ -1,11 +1,11 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
-import io.blockdb.ledger.HashingAhead;
 import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.HashingAhead;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
@@ -61,6 +61,7 @@ public final class Batch {
     private final List<Condition> conditions;
     private @Nullable BlockEntry @Nullable [] prepared;
     private final long blockBytes;
+    private boolean formerRules;
 
     /** Creates a batch without conditions. As {@link #Batch(String, List, List, byte[], List)}. */
     public Batch(String author, List<Operation> operations, List<byte[]> salts, byte @Nullable [] requestId) {
@@ -145,6 +146,20 @@ public final class Batch {
         return conditions;
     }
 
+    /**
+     * Has this batch decided as by the releases in which conditions saw neither erasures nor rights. A cluster needs that while
+     * it has such a member, and for the proposals that such members have left in its log.
+     */
+    public Batch byFormerRules() {
+        formerRules = true;
+        return this;
+    }
+
+    /** Whether {@link #byFormerRules} was called. */
+    public boolean hasFormerRules() {
+        return formerRules;
+    }
+
     public byte[] authorUtf8() {
         return authorUtf8;
     }
@@ -205,8 +220,8 @@ public final class Batch {
             }
         }
         if (conditions.size() - free > CONDITIONS_MAX) {
-            throw new IllegalArgumentException(
-                    "a batch has at most " + CONDITIONS_MAX + " conditions, this one has " + (conditions.size() - free));
+            throw new IllegalArgumentException("a batch has at most " + CONDITIONS_MAX + " conditions, this one has "
+                    + (conditions.size() - free));
         }
         return bytes;
     }

@@ -1,31 +1,30 @@
 package io.blockdb.db;
 
-import io.blockdb.db.state.StatsReader;
-import io.blockdb.db.open.Opener;
-import io.blockdb.db.state.View;
-import io.blockdb.db.search.UniqueLookup;
-import io.blockdb.db.commit.Founding;
-import io.blockdb.db.commit.LocalReplication;
-import io.blockdb.db.state.Views;
-import io.blockdb.db.state.BlockInfos;
-import io.blockdb.db.commit.StoppedMember;
-import io.blockdb.db.state.Erasing;
-import io.blockdb.db.search.FieldIndexes;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.commit.Writes;
-import io.blockdb.db.commit.Appender;
-import io.blockdb.db.search.FieldIndexVerifier;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.db.audit.Scrubber;
 import io.blockdb.db.audit.Verifier;
+import io.blockdb.db.commit.Appender;
+import io.blockdb.db.commit.Founding;
+import io.blockdb.db.commit.LocalReplication;
+import io.blockdb.db.commit.StoppedMember;
+import io.blockdb.db.commit.Writes;
 import io.blockdb.db.copies.Backup;
 import io.blockdb.db.copies.ProofExport;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexMaintenance;
-import io.blockdb.db.index.OpenLedger;
+import io.blockdb.db.open.Opener;
+import io.blockdb.db.search.FieldIndexVerifier;
+import io.blockdb.db.search.FieldIndexes;
+import io.blockdb.db.search.UniqueLookup;
 import io.blockdb.db.signing.Signing;
+import io.blockdb.db.state.BlockInfos;
+import io.blockdb.db.state.Erasing;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.StatsReader;
+import io.blockdb.db.state.View;
+import io.blockdb.db.state.Views;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.proof.Checkpoint;
@@ -404,7 +403,8 @@ public final class BlockDb implements AutoCloseable {
      * Erases the value of one entry. From now on every read of the value throws {@link ErasedException}, also in older
      * snapshots, and a write-once key accepts no other value. When this returns, the erasure is recorded and durable.
      * The bytes of the value and its salt are overwritten shortly afterwards ({@link #awaitErased}). All proofs stay
-     * valid. Erasing a value again writes nothing, even with another reason.
+     * valid. Erasing a value again writes nothing, even with another reason. In the tables of the Redis protocol, the
+     * revisions that only change the value's expiry are erased with it.
      *
      * @param sequence sequence of the entry, as {@link #history} returns it
      * @param reason why the value is erased, at most 4,096 bytes of UTF-8. It stays in the ledger for good
@@ -413,8 +413,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
         checkOpen();
-        erasing.check(table, key, sequence);
-        return writes.system(shard.erasuresOf(sequence, reason), author);
+        return erasing.erase(this::view, table, key, sequence, some -> shard.erase(some, reason, author));
     }
 
     /**
@@ -426,9 +425,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public void awaitErased(Commit erasure) throws IOException {
         checkOpen();
-        for (int i = 0; i < erasure.entries(); i++) {
-            state.index().erasures().await(erasure.sequence() + i);
-        }
+        erasing.await(erasure);
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Hash;
-import io.blockdb.proof.BlockHeader;
 
 /**
  * The header data of a block.
@@ -14,5 +13,4 @@ import io.blockdb.proof.BlockHeader;
  * @param timestamp time of the block, in microseconds since the Unix epoch
  */
 public record BlockInfo(
-        long height, Hash hash, Hash previousHash, long firstSequence, long entryCount, long timestamp) {
-}
+        long height, Hash hash, Hash previousHash, long firstSequence, long entryCount, long timestamp) {}

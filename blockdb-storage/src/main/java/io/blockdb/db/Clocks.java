@@ -1,10 +1,8 @@
 package io.blockdb.db;
 
-import io.blockdb.base.LedgerPoint;
 import io.blockdb.io.Environment;
 import io.blockdb.io.TimeText;
 import java.time.InstantSource;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**

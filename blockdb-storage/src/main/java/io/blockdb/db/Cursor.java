@@ -1,19 +1,8 @@
 package io.blockdb.db;
 
 import io.blockdb.db.state.KeyCursor;
-import io.blockdb.base.EntryCursor;
-import io.blockdb.base.KeyBytes;
-import io.blockdb.base.TableName;
-import io.blockdb.db.index.DeadRun;
-import io.blockdb.db.index.Index;
-import io.blockdb.db.index.IndexValue;
-import io.blockdb.ledger.ValuePlace;
-import io.blockdb.memtable.Memtable;
 import java.io.Closeable;
 import java.io.IOException;
-import java.util.Arrays;
-import java.util.function.IntConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over the present keys of a table, in the order of their unsigned bytes. Each key comes with its newest
@@ -69,6 +58,11 @@ public final class Cursor implements Closeable {
     /** Sequence of the key's newest entry. Requires {@link #valid}. */
     public long sequence() {
         return keys.sequence();
+    }
+
+    /** As {@link Revision#expiresAt}, without reading the value. Requires {@link #valid}. */
+    public long expiresAt() {
+        return keys.expiresAt();
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Internal;
+
 /**
  * The decision about a batch, made before the block is written.
  *

@@ -1,36 +1,18 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.commit.Appender;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
-import io.blockdb.base.IndexHit;
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
-import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.Index;
-import io.blockdb.db.index.LastBlock;
-import io.blockdb.db.rules.BatchDecider;
-import io.blockdb.db.rules.Catalog;
-import io.blockdb.db.rules.OpenParts;
-import io.blockdb.db.rules.ScannedErasures;
-import io.blockdb.db.rules.ShardsTable;
-import io.blockdb.db.rules.Standing;
-import io.blockdb.db.rules.VerifiedBlock;
-import io.blockdb.ledger.BlockEntry;
+import io.blockdb.db.commit.Appender;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
-import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
-import io.blockdb.ledger.NotBegunException;
-import io.blockdb.proof.BlockHeader;
 import java.io.IOException;
-import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -237,7 +219,8 @@ public final class Engine {
      * @param erasure sequence of the entry that erases the value
      */
     public boolean isOverwritten(long erasure) {
-        return state.published().entries() > erasure && !state.index().erasures().isPending(erasure);
+        return state.published().entries() > erasure
+                && !state.index().erasures().isPending(erasure);
     }
 
     /** The point before the block of a height, at most behind the head. */

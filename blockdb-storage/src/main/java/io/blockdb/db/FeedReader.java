@@ -1,9 +1,9 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
-import io.blockdb.db.state.LedgerState;
 import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import java.io.Closeable;

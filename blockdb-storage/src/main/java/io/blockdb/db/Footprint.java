@@ -1,9 +1,9 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import java.util.ArrayList;
 import java.util.Arrays;

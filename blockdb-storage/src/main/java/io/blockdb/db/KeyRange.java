@@ -38,6 +38,7 @@ public record KeyRange(byte @Nullable [] from, byte @Nullable [] to) {
 
     /** Whether a key is in the range. */
     public boolean contains(byte[] key) {
-        return (from == null || Arrays.compareUnsigned(key, from) >= 0) && (to == null || Arrays.compareUnsigned(key, to) < 0);
+        return (from == null || Arrays.compareUnsigned(key, from) >= 0)
+                && (to == null || Arrays.compareUnsigned(key, to) < 0);
     }
 }

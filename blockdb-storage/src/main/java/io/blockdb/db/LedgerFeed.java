@@ -1,14 +1,14 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.Publication;
-import io.blockdb.db.state.View;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.Publication;
+import io.blockdb.db.state.View;
 import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
 import java.util.Arrays;
@@ -68,10 +68,8 @@ public final class LedgerFeed {
         LedgerPoint start = sequence == seen.entries()
                 ? state.ledger().pointAt(seen.blocks())
                 : state.ledger()
-                        .pointAt(state.ledger()
-                                .bodyOfSequence(sequence)
-                                .header()
-                                .height());
+                        .pointAt(
+                                state.ledger().bodyOfSequence(sequence).header().height());
         return new FeedReader(state, start);
     }
 

@@ -1,7 +1,7 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
 import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 
 /**

@@ -1,10 +1,10 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;

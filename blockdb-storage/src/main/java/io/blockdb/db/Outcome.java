@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Internal;
+
 /**
  * The result of one batch of a proposal.
  *

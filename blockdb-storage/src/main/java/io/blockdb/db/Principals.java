@@ -1,17 +1,17 @@
 package io.blockdb.db;
 
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.View;
-import io.blockdb.db.state.KeyCursor;
-import io.blockdb.db.commit.Writes;
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
+import io.blockdb.db.commit.Writes;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.PrincipalsTable;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.View;
 import io.blockdb.io.Environment;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -148,7 +148,8 @@ public final class Principals {
         byte[] key = CredentialsTable.passwordKey(id);
         Revision password = view.credential(key);
         return List.of(
-                principal, new Condition.Unchanged(SystemTables.CREDENTIALS, key, password == null ? -1 : password.sequence()));
+                principal,
+                new Condition.Unchanged(SystemTables.CREDENTIALS, key, password == null ? -1 : password.sequence()));
     }
 
     private static Condition.Unchanged unchanged(View view, byte[] key) throws IOException {

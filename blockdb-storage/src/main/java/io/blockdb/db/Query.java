@@ -1,10 +1,10 @@
 package io.blockdb.db;
 
-import io.blockdb.db.find.Criteria;
-import io.blockdb.db.find.SearchPosition;
 import io.blockdb.base.TableName;
+import io.blockdb.db.find.Criteria;
 import io.blockdb.db.find.FieldRange;
 import io.blockdb.db.find.Matcher;
+import io.blockdb.db.find.SearchPosition;
 import io.blockdb.db.find.SortField;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

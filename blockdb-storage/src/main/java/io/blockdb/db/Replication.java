@@ -1,7 +1,7 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
 import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

@@ -1,8 +1,7 @@
 package io.blockdb.db;
 
-import io.blockdb.db.index.SharedResources;
-import io.blockdb.db.index.FieldMemory;
 import io.blockdb.db.index.MemtableMemory;
+import io.blockdb.db.index.SharedResources;
 import io.blockdb.sstable.PageCache;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;

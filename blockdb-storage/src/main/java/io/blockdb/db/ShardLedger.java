@@ -1,19 +1,20 @@
 package io.blockdb.db;
 
-import io.blockdb.base.Internal;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.KeyCursor;
-import io.blockdb.db.commit.Writes;
-import io.blockdb.db.state.Views;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.db.commit.ReadRanges;
+import io.blockdb.db.commit.Writes;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlock;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.TransactionsTable;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.Views;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.CommitRecord;
@@ -30,11 +31,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What two-phase commit needs of one ledger. The cluster's coordinator calls it; this class knows no other ledger and never
- * waits for a lock.
+ * What two-phase commit needs of one ledger. The cluster's coordinator calls it; this class knows no other ledger.
+ * Only an erasure waits for a lock.
  *
  * <p>Threading: any thread.
  *
@@ -42,6 +45,11 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public final class ShardLedger {
+    /** With their pauses, these take longer than a part stays open whose coordinator has failed. */
+    private static final int ERASE_ATTEMPTS = 500;
+
+    private static final long ERASE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private final LedgerState state;
     private final Views views;
     private final Writes writes;
@@ -93,7 +101,7 @@ public final class ShardLedger {
     public Commit write(
             String author, List<Operation> operations, List<Condition> conditions, byte @Nullable [] requestId)
             throws IOException {
-        return writes.write(operations, author, requestId, conditions);
+        return writes.write(operations, author, requestId, ReadRanges.joined(conditions));
     }
 
     /** As {@link BlockDb#writeAsync}. The future fails with a {@link LockedException} if an open part is in the way. */
@@ -172,11 +180,30 @@ public final class ShardLedger {
         return leaf.kind() == kind && leaf.isOf(table) && Arrays.equals(leaf.key(), key);
     }
 
-    /** The operations that erase a value, and its intention if a part has written it. */
-    List<Operation> erasuresOf(long sequence, String reason) throws IOException {
-        Operation value = new Operation.Erase(sequence, reason);
-        long first = firstCopyOf(sequence);
-        return first == sequence ? List.of(value) : List.of(value, new Operation.Erase(first, reason));
+    /**
+     * Erases values of one key, and the intention of each that a part has written. Waits for open parts that read or write its key.
+     *
+     * @throws LockedException if such a part does not end in time
+     */
+    Commit erase(List<Long> sequences, String reason, String author) throws IOException {
+        List<Operation> all = new ArrayList<>();
+        for (long sequence : sequences) {
+            all.add(new Operation.Erase(sequence, reason));
+            long first = firstCopyOf(sequence);
+            if (first != sequence) {
+                all.add(new Operation.Erase(first, reason));
+            }
+        }
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return writes.system(all, author);
+            } catch (LockedException e) {
+                if (attempt == ERASE_ATTEMPTS || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                LockSupport.parkNanos(ERASE_PAUSE_NANOS);
+            }
+        }
     }
 
     /** The first entry that has the value of an entry: its intention if a part has written it, and otherwise itself. */

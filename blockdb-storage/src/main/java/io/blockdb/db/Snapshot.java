@@ -1,10 +1,10 @@
 package io.blockdb.db;
 
-import io.blockdb.db.search.FieldIndexes;
-import io.blockdb.db.state.View;
-import io.blockdb.db.search.Search;
-import io.blockdb.db.state.Views;
 import io.blockdb.base.TableName;
+import io.blockdb.db.search.FieldIndexes;
+import io.blockdb.db.search.Search;
+import io.blockdb.db.state.View;
+import io.blockdb.db.state.Views;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.IntConsumer;

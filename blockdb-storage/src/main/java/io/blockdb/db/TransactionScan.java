@@ -1,7 +1,7 @@
 package io.blockdb.db;
 
-import io.blockdb.db.commit.KeyMap;
 import io.blockdb.base.TableName;
+import io.blockdb.db.commit.KeyMap;
 import io.blockdb.locks.LockTarget;
 import java.io.Closeable;
 import java.io.IOException;

@@ -11,4 +11,5 @@ import org.jspecify.annotations.Nullable;
  * @param ledger the id of the home in hex
  * @param transaction the id of its decision in {@code _tx} if it went through two-phase commit, or null
  */
-public record Written(Commit commit, String ledger, @Nullable String transaction) {}
+public record Written(
+        Commit commit, String ledger, @Nullable String transaction) {}

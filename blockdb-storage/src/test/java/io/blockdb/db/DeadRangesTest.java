@@ -1,8 +1,5 @@
 package io.blockdb.db;
 
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.KeyCursor;
-import io.blockdb.db.state.View;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -11,6 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
 import io.blockdb.db.index.DeadRanges;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.View;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.memtable.Memtable;
@@ -255,7 +255,8 @@ class DeadRangesTest {
         View view = new View(state, state.entries(), 1, null);
         Memtable newest = state.index().state().active();
         EntryCursor entries = new CountingCursor(state.index().cursor(QUEUE), moves);
-        try (KeyCursor cursor = new KeyCursor(view, state.index(), newest, entries, QUEUE, KeyRange.all(), done -> {})) {
+        try (KeyCursor cursor =
+                new KeyCursor(view, state.index(), newest, entries, QUEUE, KeyRange.all(), done -> {})) {
             cursor.first();
         }
     }

@@ -173,8 +173,8 @@ final class EngineFixture implements AutoCloseable {
 
     /** A hash of all files that are not derived, the head, and every entry of the index. */
     String state() throws IOException {
-        for (Long erasure :
-                List.copyOf(engine.state().index().erasures().due(Integer.MAX_VALUE).keySet())) {
+        for (Long erasure : List.copyOf(
+                engine.state().index().erasures().due(Integer.MAX_VALUE).keySet())) {
             engine.state().index().erasures().await(erasure);
         }
         StringBuilder state = new StringBuilder();
@@ -211,7 +211,9 @@ final class EngineFixture implements AutoCloseable {
 
     /** The newest block. */
     LedgerBlock lastBlock() throws IOException {
-        return engine.state().ledger().blockAtHeight(engine.state().ledger().head().blocks() - 1);
+        return engine.state()
+                .ledger()
+                .blockAtHeight(engine.state().ledger().head().blocks() - 1);
     }
 
     /** All blocks from a height on, as another engine receives them. */

@@ -298,8 +298,12 @@ class ErasureInCopiesTest {
 
     private Path segment(Commit put) throws IOException {
         try (BlockDb db = BlockDb.open(Workload.ROOT, readOnly(files))) {
-            long number =
-                    db.engine().state().ledger().blockOfSequence(put.sequence()).place().segment();
+            long number = db.engine()
+                    .state()
+                    .ledger()
+                    .blockOfSequence(put.sequence())
+                    .place()
+                    .segment();
             return Workload.ROOT.resolve("ledger/%010d.seg".formatted(number));
         }
     }
@@ -518,7 +522,8 @@ class ErasureInCopiesTest {
         }
         try (BlockDb db = open()) {
             write(db);
-            db.engine().state()
+            db.engine()
+                    .state()
                     .ledger()
                     .eraseValues(new TreeSet<>(List.of(puts.get(COUNT + 2).sequence())));
             assertThrows(CorruptionException.class, db::checkpoint);

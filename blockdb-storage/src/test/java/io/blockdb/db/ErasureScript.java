@@ -116,7 +116,8 @@ final class ErasureScript {
         for (int round = 0; round < 2; round++) {
             try (BlockDb db = BlockDb.open(Workload.ROOT, reopening)) {
                 checkReads(db);
-                db.erasures(false, erasure -> db.engine().state().index().erasures().await(erasure.sequence()));
+                db.erasures(
+                        false, erasure -> db.engine().state().index().erasures().await(erasure.sequence()));
                 db.erasures(true, erasure -> {
                     throw new AssertionError(erasure + " is pending");
                 });

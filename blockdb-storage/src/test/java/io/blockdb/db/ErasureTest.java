@@ -244,14 +244,20 @@ class ErasureTest {
             assertThrows(
                     CorruptionException.class,
                     () -> db.engine().state().ledger().blockOfSequence(sequence).checkValues());
-            db.engine().state()
+            db.engine()
+                    .state()
                     .ledger()
                     .blockOfSequence(sequence)
                     .checkValues(db.engine().erasedValues());
         }
         try (BlockDb db = open()) {
             db.erasures(false, erasure -> db.engine().state().index().erasures().await(erasure.sequence()));
-            assertTrue(db.engine().state().ledger().blockOfSequence(sequence).value(0).isErased());
+            assertTrue(db.engine()
+                    .state()
+                    .ledger()
+                    .blockOfSequence(sequence)
+                    .value(0)
+                    .isErased());
             assertArrayEquals(key, db.get(PEOPLE, bytes("bob")));
         }
     }
@@ -269,7 +275,8 @@ class ErasureTest {
         byte[] after = files.content(segment);
         long offset;
         try (BlockDb db = open()) {
-            offset = db.engine().state()
+            offset = db.engine()
+                    .state()
                     .ledger()
                     .blockOfSequence(put.sequence())
                     .valuePlace(0)

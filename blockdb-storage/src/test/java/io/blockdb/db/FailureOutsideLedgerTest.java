@@ -328,7 +328,8 @@ class FailureOutsideLedgerTest {
         files.corrupt(Workload.ROOT.resolve("tree/height-00"), 32, 1);
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             assertThrows(
-                    CorruptionException.class, () -> db.engine().state().ledger().tree().leaf(1));
+                    CorruptionException.class,
+                    () -> db.engine().state().ledger().tree().leaf(1));
             await(() -> !db.engine().state().ledger().tree().needsMending());
             Workload.checkTree(db);
         }

@@ -1,6 +1,5 @@
 package io.blockdb.db;
 
-import io.blockdb.db.rules.UniqueIndexes;
 import static io.blockdb.db.TablePolicy.VERSIONED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -14,6 +13,7 @@ import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.index.LastBlock;
 import io.blockdb.db.rules.BatchDecider;
 import io.blockdb.db.rules.Standing;
+import io.blockdb.db.rules.UniqueIndexes;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.ArrayList;

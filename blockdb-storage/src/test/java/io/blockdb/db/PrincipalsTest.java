@@ -1,6 +1,5 @@
 package io.blockdb.db;
 
-import io.blockdb.db.state.View;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -19,6 +18,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.PrincipalsTable;
+import io.blockdb.db.state.View;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ProofExportChecker;
@@ -225,7 +225,8 @@ class PrincipalsTest {
             for (Revision revision : db.history(SystemTables.PRINCIPALS, key)) {
                 assertEquals(
                         root.id(),
-                        db.engine().state()
+                        db.engine()
+                                .state()
                                 .ledger()
                                 .blockOfSequence(revision.sequence())
                                 .leaf(0)

@@ -62,7 +62,8 @@ class ReadersTest {
 
     private static Set<String> live(BlockDb db) {
         Set<String> names = new HashSet<>();
-        db.engine().state()
+        db.engine()
+                .state()
                 .index()
                 .state()
                 .tables()

@@ -333,7 +333,8 @@ class ReplicaContractTest {
         /** Starts the thread and returns when it waits for the index. */
         void startAndAwaitStall() {
             replica.start();
-            while (db.engine().state().index().state().frozen().isEmpty() || replica.getState() != Thread.State.WAITING) {
+            while (db.engine().state().index().state().frozen().isEmpty()
+                    || replica.getState() != Thread.State.WAITING) {
                 assertTrue(replica.isAlive(), () -> "the replica never waited: " + failure.get());
                 LockSupport.parkNanos(100_000);
             }

@@ -1,11 +1,11 @@
 package io.blockdb.db;
 
-import io.blockdb.db.open.HeapShare;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.index.Index;
+import io.blockdb.db.open.HeapShare;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -96,7 +96,8 @@ final class TwoMembers implements AutoCloseable {
         assertEquals(first.engine().head().blocks(), second.engine().head().blocks());
         assertEquals(first.engine().head().lastHash(), second.engine().head().lastHash());
         assertEquals(
-                first.engine().state().catalog().declared(), second.engine().state().catalog().declared());
+                first.engine().state().catalog().declared(),
+                second.engine().state().catalog().declared());
         for (BlockDb member : members) {
             VerifyReport report = member.verify((done, total, blocks) -> {});
             assertEquals(List.of(), report.failures());

@@ -1,7 +1,7 @@
 package io.blockdb.server.ledgers;
 
 import io.blockdb.db.BlockDb;
-import io.blockdb.raft.Move;
+import io.blockdb.raft.placement.Move;
 import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;

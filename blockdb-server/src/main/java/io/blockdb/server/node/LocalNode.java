@@ -6,13 +6,8 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.Principals;
 import io.blockdb.db.Stats;
-import io.blockdb.db.TablePolicy;
-import io.blockdb.db.Transaction;
-import io.blockdb.db.WriteBatch;
 import io.blockdb.ledger.DiskFullException;
 import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,69 +50,24 @@ abstract class LocalNode implements Node {
         return failure instanceof IllegalStateException e ? closed(written, e) : failed(failure);
     }
 
-    @Override
-    public CompletableFuture<Commit> write(WriteBatch batch, Executor answers) throws IOException {
-        BlockDb held = database();
-        disk.check();
-        CompletableFuture<Commit> commit;
-        try {
-            commit = held.writeAsync(batch, answers);
-        } catch (IOException e) {
-            throw told(e);
-        } catch (IllegalStateException e) {
-            throw closed(held, e);
-        }
-        return commit.exceptionallyCompose(failure -> CompletableFuture.failedFuture(failed(failure)));
-    }
 
-    @Override
-    public CompletableFuture<@Nullable Commit> commit(Transaction transaction, Executor answers) throws IOException {
-        disk.check();
-        return transaction
-                .commitAsync(answers)
-                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(failed(failure)));
-    }
 
-    private IOException told(IOException failure) {
-        return failed(failure) instanceof IOException told ? told : failure;
-    }
+    
 
     private <T> T waiting(Write<T> write) throws IOException {
         BlockDb held = database();
         try {
             return write.on(held);
         } catch (IOException e) {
-            throw told(e);
+            throw failed(e) instanceof IOException told ? told : e;
         } catch (IllegalStateException e) {
             throw closed(held, e);
         }
     }
 
-    @Override
-    public Commit createTable(TableName table, TablePolicy policy, boolean erasable, String author) throws IOException {
-        disk.check();
-        return waiting(db -> db.createTable(table, policy, erasable, author));
-    }
 
-    @Override
-    public Commit alterTable(TableName table, boolean erasable, String author) throws IOException {
-        disk.check();
-        return waiting(db -> db.alterTable(table, erasable, author));
-    }
 
-    @Override
-    public Commit createIndex(TableName table, String name, String fields, boolean unique, String author)
-            throws IOException {
-        disk.check();
-        return waiting(db -> unique
-                ? db.createUniqueIndex(table, name, fields, author)
-                : db.createIndex(table, name, fields, author));
-    }
 
-    @Override
-    public Commit deleteIndex(TableName table, String name, String author) throws IOException {
-        return waiting(db -> db.deleteIndex(table, name, author));
-    }
 
     /** Also works below the watermark: what must be erased must be erased. */
     @Override

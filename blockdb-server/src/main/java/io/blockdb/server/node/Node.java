@@ -6,9 +6,6 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.Principals;
 import io.blockdb.db.Stats;
-import io.blockdb.db.TablePolicy;
-import io.blockdb.db.Transaction;
-import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.HostedStore;
@@ -18,13 +15,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database that a server serves. Reads use the database of this process. Writes go through the node, because in a cluster the
- * leader orders them.
+ * The database that a server serves, and this server's place in its cluster. Faces ask it only how it is.
  *
  * <p>Threading: any thread.
  */
@@ -61,34 +56,11 @@ public interface Node extends Replica, AutoCloseable {
         return shards == null ? this : shards.node(shard);
     }
 
-    /**
-     * Commits a batch. The future completes once the batch is durable, or fails as {@link BlockDb#write} does.
-     *
-     * @param answers completes the future
-     * @throws UnavailableException if nothing can be written now; nothing was written
-     * @throws IOException as {@link BlockDb#writeAsync}
-     */
-    CompletableFuture<Commit> write(WriteBatch batch, Executor answers) throws IOException;
 
-    /**
-     * Commits a transaction of {@link #database}. The future fails as {@link Transaction#commitAsync} does.
-     *
-     * @param answers completes the future
-     * @throws IOException if nothing can be written now; the transaction is still open
-     */
-    CompletableFuture<@Nullable Commit> commit(Transaction transaction, Executor answers) throws IOException;
 
-    /** As {@link BlockDb#createTable}, in the name of an author. */
-    Commit createTable(TableName table, TablePolicy policy, boolean erasable, String author) throws IOException;
 
-    /** As {@link BlockDb#alterTable}, in the name of an author. */
-    Commit alterTable(TableName table, boolean erasable, String author) throws IOException;
 
-    /** As {@link BlockDb#createIndex} or {@link BlockDb#createUniqueIndex}. */
-    Commit createIndex(TableName table, String name, String fields, boolean unique, String author) throws IOException;
 
-    /** As {@link BlockDb#deleteIndex}. */
-    Commit deleteIndex(TableName table, String name, String author) throws IOException;
 
     /** As {@link BlockDb#erase}; returns once the value is overwritten. */
     Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException;

@@ -2,13 +2,13 @@ package io.blockdb.server.node;
 
 import io.blockdb.db.Commit;
 import io.blockdb.db.Principals;
-import io.blockdb.raft.Census;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
-import io.blockdb.raft.ReplicaStatus;
 import io.blockdb.raft.Replicas;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardSettings;
+import io.blockdb.raft.placement.Census;
+import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.shards.ShardedStore;
 import io.blockdb.shards.Shards;
@@ -136,11 +136,6 @@ public final class NodeShards {
         return store;
     }
 
-    /** As {@link #all}, for a write: fails if the disk of this member is nearly full. */
-    public Shards writable() throws IOException {
-        member.disk().check();
-        return all();
-    }
 
     /**
      * This member's replica of one shard, as a node with one ledger. It is unavailable while the member holds none. Do not write

@@ -15,13 +15,16 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DatabaseInUseException;
 import io.blockdb.db.OpeningCancelledException;
+import io.blockdb.db.Operation.CreateTable;
 import io.blockdb.db.Options;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.node.FaultyDisk.Operation;
 import io.blockdb.server.node.NodeStatus.State;
+import io.blockdb.service.Written;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +74,7 @@ class EmbeddedNodeTest {
 
     private Commit put(String key) throws IOException {
         try {
-            return node.write(new WriteBatch().put(bytes(key), bytes("value of " + key)), Runnable::run)
+            return node.store().write(new WriteBatch().put(bytes(key), bytes("value of " + key)), Runnable::run).thenApply(Written::commit)
                     .join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof IOException cause) {
@@ -340,7 +343,7 @@ class EmbeddedNodeTest {
                 String.valueOf(full.getMessage()).contains("writes are refused below 104,857,600"), full::getMessage);
         assertThrows(
                 DiskFullException.class,
-                () -> node.createTable(TableName.of("t"), io.blockdb.db.TablePolicy.VERSIONED, false, ""));
+                () -> node.store().define(new CreateTable(TableName.of("t"), TablePolicy.VERSIONED, false), ""));
         assertTrue(node.status().readable());
         assertThere("a");
         disk.setUsable(101 << 20);
@@ -357,7 +360,7 @@ class EmbeddedNodeTest {
         await(State.DISK_FULL);
         CompletionException refused = assertThrows(CompletionException.class, () -> {
             for (int i = 0; i < 20; i++) {
-                node.write(new WriteBatch().put(bytes("k" + i), new byte[1 << 20]), Runnable::run)
+                node.store().write(new WriteBatch().put(bytes("k" + i), new byte[1 << 20]), Runnable::run)
                         .join();
             }
         });

@@ -1,39 +1,27 @@
 package io.blockdb.db.commit;
 
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.Applied;
-import io.blockdb.db.Timings;
-import io.blockdb.db.Proposal;
-import io.blockdb.base.CorruptionException;
-import io.blockdb.base.Hash;
-import io.blockdb.base.IndexHit;
-import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
-import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.Applied;
+import io.blockdb.db.Proposal;
+import io.blockdb.db.Timings;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.LastBlock;
 import io.blockdb.db.rules.BatchDecider;
 import io.blockdb.db.rules.Catalog;
-import io.blockdb.db.rules.OpenParts;
-import io.blockdb.db.rules.ScannedErasures;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.Standing;
+import io.blockdb.db.rules.UniqueIndexes;
 import io.blockdb.db.rules.VerifiedBlock;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.BlockEntry;
-import io.blockdb.ledger.DiskFullException;
-import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
-import io.blockdb.ledger.LedgerCursor;
-import io.blockdb.ledger.NotBegunException;
 import io.blockdb.proof.BlockHeader;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
-import io.blockdb.db.rules.UniqueIndexes;
 
 /**
  * Decides proposals, appends their blocks and indexes them. {@code Engine} has the contract.
@@ -118,8 +106,8 @@ public final class Appender {
         try {
             state.checkWritable();
             LedgerPoint before = ledger.head();
-            VerifiedBlock verified =
-                    VerifiedBlock.of(block, before == null ? Ledger.GENESIS : before, state.ledgerId(), catalog, state.level());
+            VerifiedBlock verified = VerifiedBlock.of(
+                    block, before == null ? Ledger.GENESIS : before, state.ledgerId(), catalog, state.level());
             appendChecked(verified);
         } finally {
             index.commitLock().unlock();

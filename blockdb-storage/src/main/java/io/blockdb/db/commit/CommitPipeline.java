@@ -1,21 +1,20 @@
 package io.blockdb.db.commit;
 
-import io.blockdb.db.OutcomeUnknownException;
-import io.blockdb.db.RefusedException;
 import io.blockdb.db.Batch;
-import io.blockdb.db.Replication;
-import io.blockdb.db.search.FieldIndexes;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.Timings;
-import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Outcome;
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.Replication;
+import io.blockdb.db.Timings;
 import io.blockdb.db.find.Claims;
+import io.blockdb.db.search.FieldIndexes;
+import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -91,7 +90,8 @@ final class CommitPipeline {
      * @param leaders runs the commits of asynchronous batches; runs a task in the caller's thread if it cannot accept
      *     it
      */
-    CommitPipeline(LedgerState state, FieldIndexes indexes, Replication replication, int groupEntriesMax, Executor leaders) {
+    CommitPipeline(
+            LedgerState state, FieldIndexes indexes, Replication replication, int groupEntriesMax, Executor leaders) {
         this.state = state;
         this.indexes = indexes;
         this.timings = state.timings();

@@ -1,16 +1,16 @@
 package io.blockdb.db.commit;
 
-import io.blockdb.db.OutcomeUnknownException;
-import io.blockdb.db.Batch;
-import io.blockdb.db.Replication;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.Applied;
-import io.blockdb.db.ReadOnlyException;
-import io.blockdb.db.Proposal;
-import io.blockdb.db.Outcome;
-import io.blockdb.db.Options;
 import io.blockdb.base.Hash;
 import io.blockdb.base.Position;
+import io.blockdb.db.Applied;
+import io.blockdb.db.Batch;
+import io.blockdb.db.Options;
+import io.blockdb.db.Outcome;
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.Proposal;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.Replication;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment.Clock;
 import io.blockdb.ledger.DiskFullException;
 import java.io.IOException;

@@ -1,15 +1,15 @@
 package io.blockdb.db.commit;
 
-import io.blockdb.db.Batch;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.Commit;
-import io.blockdb.db.TablePolicy;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
+import io.blockdb.db.Batch;
+import io.blockdb.db.Commit;
+import io.blockdb.db.TablePolicy;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.rules.IndexesTable;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.BlockEntry;
 import io.blockdb.ledger.Ledger;

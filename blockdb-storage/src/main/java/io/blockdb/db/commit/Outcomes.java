@@ -1,9 +1,9 @@
 package io.blockdb.db.commit;
 
+import io.blockdb.base.Hash;
+import io.blockdb.db.Commit;
 import io.blockdb.db.Decision;
 import io.blockdb.db.Outcome;
-import io.blockdb.db.Commit;
-import io.blockdb.base.Hash;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.proof.BlockHeader;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.blockdb.db.commit;
 
-import io.blockdb.db.Planned;
-import io.blockdb.db.RefusedException;
-import io.blockdb.db.Batch;
-import io.blockdb.db.OpenPart;
-import io.blockdb.db.Proposal;
-import io.blockdb.db.Decision;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.Batch;
+import io.blockdb.db.Decision;
+import io.blockdb.db.OpenPart;
+import io.blockdb.db.Planned;
+import io.blockdb.db.Proposal;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.index.LastBlock;
 import io.blockdb.db.rules.BatchDecider;

@@ -1,10 +1,10 @@
 package io.blockdb.db.commit;
 
+import io.blockdb.base.Hash;
+import io.blockdb.db.Batch;
 import io.blockdb.db.Outcome;
 import io.blockdb.db.ReadOnlyException;
-import io.blockdb.db.Batch;
 import io.blockdb.db.Replication;
-import io.blockdb.base.Hash;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

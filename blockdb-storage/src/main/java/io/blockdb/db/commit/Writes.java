@@ -1,19 +1,19 @@
 package io.blockdb.db.commit;
 
-import io.blockdb.db.RefusedException;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
-import io.blockdb.db.Replication;
-import io.blockdb.db.search.FieldIndexes;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.Operation;
-import io.blockdb.db.rules.IndexesTable;
-import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
-import io.blockdb.db.WriteBatch;
+import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
-import io.blockdb.base.TableName;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.Replication;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.db.rules.IndexesTable;
+import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.search.FieldIndexes;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
@@ -100,7 +100,8 @@ public final class Writes {
     }
 
     /** As {@link #write(WriteBatch)}. */
-    public Commit write(List<Operation> operations, String author, byte @Nullable [] requestId, List<Condition> conditions)
+    public Commit write(
+            List<Operation> operations, String author, byte @Nullable [] requestId, List<Condition> conditions)
             throws IOException {
         CommitPipeline commits = pipeline();
         for (; ; ) {
@@ -192,12 +193,12 @@ public final class Writes {
         int level = IndexesTable.levelOf(create.unique());
         if (state.level() < level) {
             try {
-                Commit both =
-                        system(List.of(new Operation.RaiseLevel(level, LevelTable.WRITER), create), author);
+                Commit both = system(List.of(new Operation.RaiseLevel(level, LevelTable.WRITER), create), author);
                 return new Commit(
                         both.sequence() + 1, 1, both.height(), both.blockHash(), both.timestamp(), both.existing());
             } catch (RefusedException e) {
-                if (e.reason() != RefusedException.Reason.PARTLY_STORED && e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
+                if (e.reason() != RefusedException.Reason.PARTLY_STORED
+                        && e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
                     throw e;
                 }
                 // Somebody else has raised the level meanwhile.

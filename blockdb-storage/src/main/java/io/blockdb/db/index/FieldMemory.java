@@ -31,7 +31,8 @@ public final class FieldMemory {
 
     /** @param memtableMemory bytes of all memtables together; at most a third of the heap counts */
     FieldMemory(long memtableMemory) {
-        this.bytesMax = Math.max(BYTES_MIN, Math.min(memtableMemory, Runtime.getRuntime().maxMemory() / 3) / 4);
+        this.bytesMax = Math.max(
+                BYTES_MIN, Math.min(memtableMemory, Runtime.getRuntime().maxMemory() / 3) / 4);
     }
 
     /** Bytes in use. */

@@ -1,18 +1,17 @@
 package io.blockdb.db.open;
 
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.Options;
-import io.blockdb.db.IndexBehindException;
-import java.util.function.Supplier;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.db.IndexBehindException;
+import io.blockdb.db.Options;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexState;
 import io.blockdb.db.index.StoredIndex;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.manifest.Manifest;
@@ -20,6 +19,7 @@ import io.blockdb.manifest.Version;
 import io.blockdb.memtable.Memtable;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +53,12 @@ final class Follower implements LedgerState.Following {
      * @param options fitted to the heap
      * @param indexed the end of the blocks in the index, or null if there are none
      */
-    Follower(Supplier<Index> emptyIndexes, DataDirectory directory, Options options, LedgerState state, @Nullable LedgerPoint indexed) {
+    Follower(
+            Supplier<Index> emptyIndexes,
+            DataDirectory directory,
+            Options options,
+            LedgerState state,
+            @Nullable LedgerPoint indexed) {
         this.emptyIndexes = emptyIndexes;
         this.directory = directory;
         this.options = options;

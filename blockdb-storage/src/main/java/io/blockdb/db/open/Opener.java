@@ -1,27 +1,20 @@
 package io.blockdb.db.open;
 
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.OpeningCancelledException;
-import io.blockdb.db.index.SharedResources;
-import io.blockdb.db.Options;
-import io.blockdb.db.IndexBehindException;
-import io.blockdb.db.Clocks;
 import io.blockdb.base.CorruptionException;
-import io.blockdb.base.EntryCursor;
-import io.blockdb.base.IndexHit;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.base.TableName;
+import io.blockdb.db.Clocks;
+import io.blockdb.db.IndexBehindException;
+import io.blockdb.db.OpeningCancelledException;
+import io.blockdb.db.Options;
 import io.blockdb.db.format.DataDirectory;
-import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexMaintenance;
-import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.index.SharedResources;
 import io.blockdb.db.index.StoredIndex;
 import io.blockdb.db.rules.Catalog;
-import io.blockdb.db.rules.LevelTable;
-import io.blockdb.db.rules.TablesTable;
 import io.blockdb.db.signing.AnchorEvidence;
+import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
@@ -33,7 +26,6 @@ import io.blockdb.sstable.SstableCache;
 import io.blockdb.sstable.SstableFormat;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -85,7 +77,8 @@ public final class Opener {
     }
 
     /** @param shared null if the database has its own memory and threads */
-    public Opener(DataDirectory directory, Options options, @Nullable SharedResources shared, Cancellation cancellation) {
+    public Opener(
+            DataDirectory directory, Options options, @Nullable SharedResources shared, Cancellation cancellation) {
         this.shared = shared;
         this.cancellation = cancellation;
         this.directory = directory;
@@ -322,7 +315,8 @@ public final class Opener {
         long bytes = 0;
         long blocks = 0;
         seen = from;
-        try (Replay replay = new Replay(ledger.blocksFrom(from), head.blocks() - from.blocks(), Replay.partBytes(options))) {
+        try (Replay replay =
+                new Replay(ledger.blocksFrom(from), head.blocks() - from.blocks(), Replay.partBytes(options))) {
             for (Replay.Part part; (part = nextPart(replay)) != null; ) {
                 part.insertInto(index);
                 seen = part.end();

@@ -1,10 +1,10 @@
 package io.blockdb.db.open;
 
-import io.blockdb.db.format.DataDirectory;
-import io.blockdb.db.Options;
-import io.blockdb.db.IndexBehindException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
+import io.blockdb.db.IndexBehindException;
+import io.blockdb.db.Options;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.rules.LevelTable;

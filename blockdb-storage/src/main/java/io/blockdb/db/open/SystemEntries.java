@@ -1,39 +1,19 @@
 package io.blockdb.db.open;
 
-import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
-import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
-import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
-import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.IndexValue;
-import io.blockdb.db.index.StoredIndex;
 import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.TablesTable;
-import io.blockdb.db.signing.AnchorEvidence;
-import io.blockdb.io.Environment;
-import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
-import io.blockdb.manifest.Manifest;
-import io.blockdb.manifest.SstableInfo;
 import io.blockdb.manifest.Version;
-import io.blockdb.sstable.PageCache;
-import io.blockdb.sstable.SstableCache;
-import io.blockdb.sstable.SstableFormat;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reads what an open database keeps in memory of its system tables: the level, the tables and the erasures. */
 final class SystemEntries {

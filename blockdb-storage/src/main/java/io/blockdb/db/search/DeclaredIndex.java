@@ -1,9 +1,9 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.Operation;
-import io.blockdb.db.IndexInfo;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
+import io.blockdb.db.IndexInfo;
+import io.blockdb.db.Operation;
 import io.blockdb.db.find.Claims;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.SortField;

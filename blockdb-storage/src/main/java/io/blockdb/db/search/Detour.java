@@ -1,10 +1,10 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.find.Criteria;
-import io.blockdb.db.Query;
 import io.blockdb.db.KeyRange;
-import io.blockdb.db.state.View;
+import io.blockdb.db.Query;
+import io.blockdb.db.find.Criteria;
 import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.View;
 import java.io.Closeable;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

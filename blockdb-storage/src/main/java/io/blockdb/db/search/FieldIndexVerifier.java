@@ -1,22 +1,21 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.VerifyScope;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.VerifyReport;
-import io.blockdb.db.VerifyProgress;
-import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.Options;
+import io.blockdb.db.VerifyProgress;
+import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyReport.Failure;
+import io.blockdb.db.VerifyScope;
 import io.blockdb.db.audit.FieldIndexAudit;
 import io.blockdb.db.audit.UniqueValues;
 import io.blockdb.db.audit.Verifier;
+import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.rules.IndexesTable;
+import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;

@@ -1,19 +1,15 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.KeyRange;
-import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.Operation;
-import io.blockdb.db.state.View;
-import io.blockdb.db.find.Criteria;
-import io.blockdb.db.state.KeyCursor;
-import io.blockdb.db.IndexInfo;
-import io.blockdb.db.Options;
-import io.blockdb.db.CopyProgress;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
-import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.IndexInfo;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Options;
 import io.blockdb.db.find.Claims;
+import io.blockdb.db.find.Criteria;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
@@ -21,7 +17,9 @@ import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.FieldMemory;
 import io.blockdb.db.index.FieldStep;
 import io.blockdb.db.rules.IndexesTable;
-import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.View;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -217,8 +215,7 @@ public final class FieldIndexes implements AutoCloseable {
 
     private boolean isOutdated(long entries) {
         // A reader does not insert every declaration: it finds some in the files of another process.
-        return stale
-                || (entries > known && (options.readOnly() || state.index().newestDeclaration() >= known));
+        return stale || (entries > known && (options.readOnly() || state.index().newestDeclaration() >= known));
     }
 
     /** The declared indexes, as of now. */

@@ -1,9 +1,9 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.find.Criteria;
-import io.blockdb.db.Revision;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Hits.Hit;
+import io.blockdb.db.Revision;
+import io.blockdb.db.find.Criteria;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

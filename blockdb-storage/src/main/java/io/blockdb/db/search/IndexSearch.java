@@ -1,13 +1,13 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.Revision;
-import io.blockdb.db.state.View;
-import io.blockdb.db.find.Criteria;
-import io.blockdb.db.find.SearchPosition;
 import io.blockdb.db.Hits;
+import io.blockdb.db.Revision;
+import io.blockdb.db.find.Criteria;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.find.Matcher;
+import io.blockdb.db.find.SearchPosition;
+import io.blockdb.db.state.View;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;

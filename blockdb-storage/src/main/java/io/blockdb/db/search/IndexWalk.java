@@ -1,14 +1,14 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.Revision;
-import io.blockdb.db.state.View;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
+import io.blockdb.db.Revision;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.index.DeadRun;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.state.View;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Arrays;

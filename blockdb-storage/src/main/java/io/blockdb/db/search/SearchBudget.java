@@ -1,8 +1,8 @@
 package io.blockdb.db.search;
 
+import io.blockdb.db.Hits;
 import io.blockdb.db.SearchLimitException;
 import io.blockdb.db.find.Criteria;
-import io.blockdb.db.Hits;
 import io.blockdb.db.find.IndexRange;
 import io.blockdb.db.find.SortField;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.state.LedgerState;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.rules.UniqueIndexes;
 import io.blockdb.db.rules.UniqueIndexes.Claimant;
 import io.blockdb.db.rules.UniqueIndexes.Unique;
+import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

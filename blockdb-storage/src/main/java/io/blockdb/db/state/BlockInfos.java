@@ -1,8 +1,8 @@
 package io.blockdb.db.state;
 
 import io.blockdb.db.BlockInfo;
-import io.blockdb.proof.BlockHeader;
 import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.BlockHeader;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,8 @@ public final class BlockInfos {
     private final AtomicReferenceArray<BlockInfo> keptByHeight = new AtomicReferenceArray<>(SLOTS);
 
     /** @param author the author of the block's entries in one run of sequences; null if they have several */
-    private record Run(BlockInfo block, long number, @Nullable String author) {}
+    private record Run(
+            BlockInfo block, long number, @Nullable String author) {}
 
     public BlockInfos(LedgerState state) {
         this.state = state;

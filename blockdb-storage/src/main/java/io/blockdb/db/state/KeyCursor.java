@@ -1,10 +1,10 @@
 package io.blockdb.db.state;
 
-import io.blockdb.db.KeyRange;
-import io.blockdb.db.Revision;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.KeyBytes;
 import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Revision;
 import io.blockdb.db.index.DeadRun;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexValue;
@@ -360,6 +360,10 @@ public final class KeyCursor implements Closeable {
     public long sequence() {
         current();
         return sequence;
+    }
+
+    public long expiresAt() {
+        return current().expiresAt();
     }
 
     public byte[] value() throws IOException {

@@ -1,34 +1,24 @@
 package io.blockdb.db.state;
 
-import io.blockdb.db.Timings;
-import io.blockdb.db.ReadOnlyException;
-import io.blockdb.db.index.OpenLedger;
 import io.blockdb.base.CorruptionException;
-import io.blockdb.base.Hash;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.Timings;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
-import io.blockdb.db.index.LastBlock;
-import io.blockdb.db.rules.BatchDecider;
+import io.blockdb.db.index.OpenLedger;
 import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.OpenParts;
 import io.blockdb.db.rules.ScannedErasures;
-import io.blockdb.db.rules.ShardsTable;
-import io.blockdb.db.rules.Standing;
-import io.blockdb.db.rules.VerifiedBlock;
-import io.blockdb.ledger.BlockEntry;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.Ledger;
-import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.NotBegunException;
-import io.blockdb.proof.BlockHeader;
 import java.io.IOException;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.Nullable;
@@ -397,20 +387,20 @@ public final class LedgerState implements OpenLedger {
 
     /** The erased values of a read-only database. Another process may have erased more than those that are known. */
     private record FollowedErasures(Following follower, ErasedValues known) implements ErasedValues {
-    @Override
-    public boolean isErased(long sequence) throws IOException {
-        return known.isErased(sequence);
-    }
+        @Override
+        public boolean isErased(long sequence) throws IOException {
+            return known.isErased(sequence);
+        }
 
-    @Override
-    public boolean mayBeBehind() {
-        return true;
-    }
+        @Override
+        public boolean mayBeBehind() {
+            return true;
+        }
 
-    @Override
-    public boolean isErasedByNow(long sequence) throws IOException {
-        follower.refresh();
-        return known.isErased(sequence);
+        @Override
+        public boolean isErasedByNow(long sequence) throws IOException {
+            follower.refresh();
+            return known.isErased(sequence);
+        }
     }
-}
 }

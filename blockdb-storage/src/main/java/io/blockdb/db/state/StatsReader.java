@@ -1,12 +1,12 @@
 package io.blockdb.db.state;
 
-import io.blockdb.db.Stats;
-import io.blockdb.db.PageCacheUse;
-import io.blockdb.db.Scrub;
-import io.blockdb.db.DiskUse;
-import io.blockdb.db.Options;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.DiskUse;
+import io.blockdb.db.Options;
+import io.blockdb.db.PageCacheUse;
+import io.blockdb.db.Scrub;
+import io.blockdb.db.Stats;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.IndexState;

@@ -1,17 +1,17 @@
 package io.blockdb.db.state;
 
-import io.blockdb.db.TableInfo;
-import io.blockdb.db.KeyRange;
-import io.blockdb.db.ErasedException;
-import io.blockdb.db.Revision;
-import io.blockdb.db.WithheldException;
-import io.blockdb.db.HistoryPage;
-import io.blockdb.db.Timings;
-import io.blockdb.db.TablePolicy;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
+import io.blockdb.db.ErasedException;
+import io.blockdb.db.HistoryPage;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.Timings;
+import io.blockdb.db.WithheldException;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.rules.Catalog;

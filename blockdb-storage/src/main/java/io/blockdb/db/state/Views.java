@@ -1,7 +1,7 @@
 package io.blockdb.db.state;
 
-import io.blockdb.db.BlockInfo;
 import io.blockdb.base.TimeText;
+import io.blockdb.db.BlockInfo;
 import io.blockdb.io.Environment.Clock;
 import java.io.IOException;
 

@@ -4,6 +4,7 @@ import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
@@ -14,7 +15,12 @@ import io.blockdb.proof.VerifierKey;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** One operation of a batch. Clients use puts and deletes; the other operations write to system tables. */
+/**
+ * One operation of a batch. Clients use puts and deletes; the other operations write to system tables.
+ *
+ * @hidden
+ */
+@Internal
 public sealed interface Operation {
     /**
      * Puts a key.

@@ -88,9 +88,14 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
         Hits found = snapshot.search(query, goingOn);
         List<Matches.Hit> hits = found.hits().stream()
                 .map(hit -> new Matches.Hit(
-                        hit.key(), hit.sequence(), hit.position(), () -> entry(replica, db, snapshot.read(query.table(), hit), detail)))
+                        hit.key(),
+                        hit.sequence(),
+                        hit.position(),
+                        () -> entry(replica, db, snapshot.read(query.table(), hit), detail)))
                 .toList();
-        byte[] next = found.complete() || hits.isEmpty() ? null : hits.get(hits.size() - 1).position();
+        byte[] next = found.complete() || hits.isEmpty()
+                ? null
+                : hits.get(hits.size() - 1).position();
         return new Matches(hits, next, found.count(), found.examined(), found.index());
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.index.Index;
+import io.blockdb.db.open.HeapShare;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,7 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.output.Text;
+import io.blockdb.client.wire.AdminCalls;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -34,7 +35,7 @@ final class ClusterAddCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        RemoteSource.required(root(), "cluster add").addMember(node, address, raftAddress);
+        RemoteSource.required(root(), "cluster add").ask(AdminCalls.addMember(node, address, raftAddress));
         out().line(Text.printable(node) + " is a member of the cluster");
         return ExitCode.DONE;
     }

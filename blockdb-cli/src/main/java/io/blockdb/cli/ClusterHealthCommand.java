@@ -9,7 +9,6 @@ import io.blockdb.cli.remote.RemoteDatabase;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
 /** {@code cluster health}: whether every shard has a leader and every replica makes progress. */
@@ -42,7 +41,7 @@ final class ClusterHealthCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         RemoteDatabase server = RemoteSource.required(root(), "cluster health");
-        Map<String, @Nullable Object> health = server.tell("/cluster/health");
+        Map<String, Object> health = server.tell("/cluster/health");
         boolean healthy = "healthy".equals(health.get("status"));
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {

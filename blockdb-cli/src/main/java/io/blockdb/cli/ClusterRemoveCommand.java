@@ -1,9 +1,10 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.NotAllowedException;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -52,7 +53,7 @@ final class ClusterRemoveCommand extends BaseCommand {
      */
     private long remove(RemoteDatabase server, boolean begun) throws IOException {
         try {
-            server.removeMember(node);
+            server.ask(AdminCalls.removeMember(node));
             return 0;
         } catch (NotAllowedException e) {
             throw e;
@@ -64,7 +65,7 @@ final class ClusterRemoveCommand extends BaseCommand {
             }
             long left = shards.needing(node);
             if (left == 0 && !begun && !node.equals(status.get("node_id"))) {
-                server.removeMember(node); // Either the last shard has just moved, or there never was such a member.
+                server.ask(AdminCalls.removeMember(node)); // Either the last shard has just moved, or there never was such a member.
             }
             return left;
         }

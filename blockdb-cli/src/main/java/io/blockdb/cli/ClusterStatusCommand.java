@@ -61,7 +61,7 @@ final class ClusterStatusCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         RemoteDatabase server = RemoteSource.required(root(), "cluster status");
-        Map<String, @Nullable Object> cluster = server.tell("/cluster/status");
+        Map<String, Object> cluster = server.tell("/cluster/status");
         if (format == OutputFormat.JSON) {
             List<Column> columns = new ArrayList<>(COLUMNS);
             if (cluster.containsKey("shards")) {

@@ -7,8 +7,6 @@ import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.database.ErasedValue;
 import io.blockdb.cli.database.Figures;
-import io.blockdb.cli.database.Moment;
-import io.blockdb.cli.database.OpenTransaction;
 import io.blockdb.cli.proofs.SignedAt;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
@@ -21,19 +19,16 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Stats;
-import io.blockdb.db.TableInfo;
-import io.blockdb.db.TablePolicy;
-import io.blockdb.db.TableSize;
-import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.service.LocalStore;
+import io.blockdb.service.Replica;
+import io.blockdb.service.Store;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: as {@link BlockDb}.
  */
-public final class EmbeddedDatabase implements Database {
+public final class EmbeddedDatabase implements Database, Replica {
     private final BlockDb db;
     private final BeforeReading beforeReading;
 
@@ -59,15 +54,27 @@ public final class EmbeddedDatabase implements Database {
         this.beforeReading = beforeReading;
     }
 
-    private BlockDb toRead() throws IOException {
-        beforeReading.run();
+    @Override
+    public BlockDb database() {
         return db;
     }
 
+    @Override
+    public Store store() throws IOException {
+        beforeReading.run();
+        return new LocalStore(this);
+    }
+
     /** Only the cluster knows which shard gets a write. */
-    private BlockDb toWrite() throws IOException {
+    @Override
+    public Store writable() throws IOException {
         OneShard.refuse(db, "write");
-        return db;
+        return new LocalStore(this);
+    }
+
+    @Override
+    public void buildIndexes(CopyProgress progress) throws IOException {
+        db.buildIndexes(progress);
     }
 
     /**
@@ -93,48 +100,14 @@ public final class EmbeddedDatabase implements Database {
     }
 
     @Override
-    public Commit write(WriteBatch batch) throws IOException {
-        return toWrite().write(batch);
-    }
-
-    @Override
-    public OpenTransaction begin() throws IOException {
-        return new EmbeddedTransaction(toWrite().begin());
-    }
-
-    @Override
     public long expiryAfter(Duration lifetime) {
         return db.expiryAfter(lifetime);
     }
 
     @Override
-    public Commit createTable(TableName table, TablePolicy policy, boolean erasable) throws IOException {
-        return toWrite().createTable(table, policy, erasable);
-    }
-
-    @Override
-    public Commit alterTable(TableName table, boolean erasable) throws IOException {
-        return toWrite().alterTable(table, erasable);
-    }
-
-    @Override
-    public Commit createIndex(TableName table, String name, String fields, boolean unique, CopyProgress progress)
-            throws IOException {
-        Commit commit = unique
-                ? toWrite().createUniqueIndex(table, name, fields, "")
-                : toWrite().createIndex(table, name, fields, "");
-        db.buildIndexes(progress);
-        return commit;
-    }
-
-    @Override
-    public Commit deleteIndex(TableName table, String name) throws IOException {
-        return toWrite().deleteIndex(table, name, "");
-    }
-
-    @Override
     public List<IndexInfo> indexes() throws IOException {
-        return toRead().indexes();
+        beforeReading.run();
+return db.indexes();
     }
 
     @Override
@@ -148,7 +121,8 @@ public final class EmbeddedDatabase implements Database {
 
     @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
-        toRead().erasures(pendingOnly, visitor);
+        beforeReading.run();
+db.erasures(pendingOnly, visitor);
     }
 
     @Override
@@ -159,35 +133,6 @@ public final class EmbeddedDatabase implements Database {
     @Override
     public void requireWhole() throws IOException {
         db.engine().requireWhole();
-    }
-
-    @Override
-    public Moment now() throws IOException {
-        return new EmbeddedMoment(db, toRead().snapshot());
-    }
-
-    @Override
-    public Moment at(long height) throws IOException {
-        return new EmbeddedMoment(db, toRead().snapshotAt(height));
-    }
-
-    @Override
-    public Moment atTime(long micros) throws IOException {
-        return new EmbeddedMoment(db, toRead().snapshotAtTime(micros));
-    }
-
-    @Override
-    public List<TableInfo> tables() throws IOException {
-        return toRead().tables();
-    }
-
-    @Override
-    public Map<TableName, TableSize> tableSizes() throws IOException {
-        Map<TableName, TableSize> sizes = new HashMap<>();
-        for (TableInfo table : db.tables()) {
-            sizes.put(table.name(), TableSize.of(db, table.name()));
-        }
-        return sizes;
     }
 
     @Override

@@ -4,7 +4,6 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.data.Encoding;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.ErasedValue;
-import io.blockdb.cli.database.Found;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
@@ -14,6 +13,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.Revision;
+import io.blockdb.service.Entry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -200,13 +200,13 @@ final class EraseCommand extends BaseCommand {
     /** Lists the entries of the key, for a command without --sequence. */
     private int candidates(String given, TableName name, byte[] key) throws IOException {
         return database().reading(db -> {
-            List<Found> revisions = db.now().history(name, key, true);
+            List<Entry> revisions = Database.history(db.now(), name, key);
             if (revisions.isEmpty()) {
                 UnknownTable.note(db, name, messages());
                 return Failure.NOT_FOUND.report(messages());
             }
             messages().error("--sequence is missing. The entries of " + Text.printable(given) + " are:");
-            for (Found found : revisions) {
+            for (Entry found : revisions) {
                 Revision revision = found.revision();
                 messages()
                         .line("  --sequence " + revision.sequence() + "  "

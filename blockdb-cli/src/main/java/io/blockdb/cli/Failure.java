@@ -1,15 +1,14 @@
 package io.blockdb.cli;
 
-import io.blockdb.base.CorruptionException;
-import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.OutputException;
 import io.blockdb.cli.output.Text;
+import io.blockdb.client.wire.CallException;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.DatabaseInUseException;
-import io.blockdb.db.ErasedException;
 import io.blockdb.db.RefusedException;
-import io.blockdb.db.WithheldException;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.NoSuchMomentException;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -59,38 +58,33 @@ public record Failure(int code, String message, boolean bare) {
         if (thrown instanceof Cancellation.CancelledException) {
             return new Failure(ExitCode.INTERRUPTED, text(thrown), true);
         }
-        if (thrown instanceof BackupRefusedException
-                || thrown instanceof NotAllowedException
-                || thrown instanceof WithheldException) {
-            return new Failure(ExitCode.NO, text(thrown), false);
-        }
-        if (thrown instanceof ErasedException) {
-            return new Failure(ExitCode.NO, text(thrown), true);
-        }
-        if (thrown instanceof RefusedException refused) {
-            return switch (refused.reason()) {
-                case KEY_ABSENT -> NOT_FOUND;
-                case INVALID -> new Failure(ExitCode.USAGE, text(thrown), false);
-                default -> new Failure(ExitCode.NO, text(thrown), false);
-            };
-        }
-        if (thrown instanceof UsageException || thrown instanceof IllegalArgumentException) {
-            return new Failure(ExitCode.USAGE, text(thrown), false);
-        }
         if (thrown instanceof UncheckedIOException unchecked && unchecked.getCause() != null) {
             return of(unchecked.getCause());
         }
-        if (thrown instanceof CorruptionException) {
-            String wayOn = ". 'verify' lists all damage, 'verify --repair' repairs what it can";
-            return new Failure(ExitCode.COULD_NOT, text(thrown) + wayOn, false);
+        ErrorCode code = ErrorCode.of(thrown);
+        if (thrown instanceof RefusedException refused && refused.reason() == RefusedException.Reason.KEY_ABSENT) {
+            return NOT_FOUND;
         }
-        if (thrown instanceof DatabaseInUseException) {
-            return new Failure(ExitCode.COULD_NOT, text(thrown) + ". If a server has it open, use --url", false);
+        if (code == ErrorCode.INTERNAL && !(thrown instanceof IOException)) {
+            return new Failure(ExitCode.COULD_NOT, "internal error (--debug shows where): " + thrown, false);
         }
-        if (thrown instanceof IOException) {
-            return new Failure(ExitCode.COULD_NOT, text(thrown), false);
-        }
-        return new Failure(ExitCode.COULD_NOT, "internal error (--debug shows where): " + thrown, false);
+        String wayOn = code == ErrorCode.DAMAGED
+                ? ". 'verify' lists all damage, 'verify --repair' repairs what it can"
+                : thrown instanceof DatabaseInUseException ? ". If a server has it open, use --url" : "";
+        return new Failure(exitCode(code, thrown), text(thrown) + wayOn, code == ErrorCode.ERASED);
+    }
+
+    /** A refusal by the ledger's rules is an answer. The same code from elsewhere is wrong usage or a failure. */
+    private static int exitCode(ErrorCode code, Throwable thrown) {
+        boolean byRules = thrown instanceof BackupRefusedException
+                || (thrown instanceof RefusedException refused && refused.reason() != RefusedException.Reason.INVALID);
+        return switch (code) {
+            case FORBIDDEN, ERASED, DUPLICATE_KEY -> ExitCode.NO;
+            case INVALID, TOO_LARGE -> byRules ? ExitCode.NO : ExitCode.USAGE;
+            case NOT_FOUND, CONFLICT, LOCKED ->
+                byRules ? ExitCode.NO : thrown instanceof NoSuchMomentException ? ExitCode.USAGE : ExitCode.COULD_NOT;
+            case UNAUTHORIZED, DEADLOCK, BUSY, READ_ONLY, UNAVAILABLE, NO_LEADER, DEADLINE, OUTCOME_UNKNOWN, DISK_FULL, DAMAGED, INTERNAL -> ExitCode.COULD_NOT;
+        };
     }
 
     /** Returns the lack of memory that caused a failure, or null. */
@@ -129,6 +123,10 @@ public record Failure(int code, String message, boolean bare) {
                 return "not a directory: " + name;
             }
             return thrown.getClass().getSimpleName() + ": " + name;
+        }
+        if (thrown instanceof CallException call && call.problem() != null) {
+            String token = call.code() == ErrorCode.UNAUTHORIZED ? "; give a token with --token-file or BLOCKDB_TOKEN" : "";
+            return message + (call.problem().ours() ? token : ": check --url");
         }
         if (thrown instanceof FileNotFoundException) {
             return "cannot open " + message;

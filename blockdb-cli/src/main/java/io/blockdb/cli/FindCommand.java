@@ -2,13 +2,13 @@ package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.FoundEntries;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
-import io.blockdb.db.Revision;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -65,9 +65,9 @@ final class FindCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = At.Text.class,
+            converter = AtOption.Text.class,
             description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
-    private @Nullable At at;
+    private @Nullable AtOption at;
 
     @Option(
             names = "--scan-limit",
@@ -110,8 +110,8 @@ final class FindCommand extends BaseCommand {
     }
 
     private int count(Query query, OutputFormat format) throws IOException {
-        Hits counted = database().reading(db -> {
-            Hits found = At.of(db, at).count(query, session().cancellation()::check);
+        Matches counted = database().reading(db -> {
+            Matches found = AtOption.of(db, at).find(query.counting(), Detail.KEY, session().cancellation()::check);
             noteIfNone(db, query, found.count());
             return found;
         });
@@ -123,28 +123,32 @@ final class FindCommand extends BaseCommand {
     private int print(Database db, Query query, OutputFormat format, long most) throws IOException {
         // One more than is shown, to know whether there are more.
         Query page = query.limit((int) Math.min(Query.LIMIT_MAX, most == Long.MAX_VALUE ? most : most + 1));
+        Moment moment = AtOption.of(db, at);
         long written = 0;
-        boolean more;
-        String index;
-        long examined;
-        try (FoundEntries found = At.of(db, at).search(page, keysOnly, session().cancellation()::check);
-                Rows rows = Rows.of(format, session(), keysOnly ? ScanCommand.KEYS : ScanCommand.COLUMNS)) {
-            more = found.next();
-            while (more && written < most) {
-                if (keysOnly) {
-                    rows.add(found.key(), query.table().toString(), found.sequence());
-                } else {
-                    Revision revision = found.revision();
-                    ScanCommand.row(rows, query.table(), revision, format);
+        long examined = 0;
+        boolean more = false;
+        Matches found;
+        try (Rows rows = Rows.of(format, session(), keysOnly ? ScanCommand.KEYS : ScanCommand.COLUMNS)) {
+            do {
+                found = moment.find(page, keysOnly ? Detail.KEY : Detail.VALUE, session().cancellation()::check);
+                examined += found.examined();
+                for (Matches.Hit hit : found.hits()) {
+                    more = written == most;
+                    if (more) {
+                        break;
+                    }
+                    if (keysOnly) {
+                        rows.add(hit.key(), query.table().toString(), hit.sequence());
+                    } else {
+                        ScanCommand.row(rows, query.table(), hit.entry().run().revision(), format);
+                    }
+                    written++;
                 }
-                written++;
-                more = found.next();
-            }
-            index = found.index();
-            examined = found.examined();
+                page = page.after(found.next());
+            } while (!more && found.next() != null);
         }
         noteIfNone(db, query, written);
-        noteHow(index, examined);
+        noteHow(found.index(), examined);
         if (more && limit == null) {
             out().flush();
             messages().note("there are more rows; --limit 0 shows all of them");

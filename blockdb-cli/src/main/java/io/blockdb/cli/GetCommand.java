@@ -3,8 +3,6 @@ package io.blockdb.cli;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EntryKey;
-import io.blockdb.cli.database.Found;
-import io.blockdb.cli.database.Place;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
@@ -15,6 +13,10 @@ import io.blockdb.cli.proofs.VerifiedRead;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.Receipt;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.Place;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,7 +41,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli get YmluYXJ5 --base64",
             "  blockdb-cli get greeting --at 12          as it was when block 12 was the newest",
             "  blockdb-cli get greeting --at 2026-06-30T23:59:59Z",
-            "  blockdb-cli get greeting --output json    with its position in the ledger",
+            "  blockdb-cli get greeting --output json    with its position in the ledger, and its author",
             "  blockdb-cli get greeting --receipt FILE   with a receipt that proves it to others",
             "  blockdb-cli get greeting --verified       only if it is proved, and the history is unchanged",
             "",
@@ -75,9 +77,9 @@ final class GetCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = At.Text.class,
+            converter = AtOption.Text.class,
             description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
-    private @Nullable At at;
+    private @Nullable AtOption at;
 
     @Option(names = "--raw", description = "Print only the bytes of the value, without a newline, like --output raw.")
     private boolean raw;
@@ -119,7 +121,7 @@ final class GetCommand extends BaseCommand {
         TableName name = table.toRead();
         byte[] exact = key.bytes();
         VerifiedRead proof = verified ? new VerifiedRead(session(), database(), verifierKeys) : null;
-        Optional<Found> found = database().reading(db -> find(db, name, exact, format == OutputFormat.JSON));
+        Optional<Entry> found = database().reading(db -> find(db, name, exact, format == OutputFormat.JSON ? Detail.AUTHOR : Detail.VALUE));
         if (found.isEmpty()) {
             return proof == null || proof.continues(name, exact)
                     ? Failure.NOT_FOUND.report(messages())
@@ -129,7 +131,7 @@ final class GetCommand extends BaseCommand {
         if (revision.value() == null) {
             throw new ErasedException(revision.erasureSequence());
         }
-        Found shown = proof == null ? found.get() : proof.proved(revision);
+        Entry shown = proof == null ? found.get() : proof.proved(found.get());
         byte[] bytes = shown == null ? null : shown.revision().value();
         if (shown == null || bytes == null) {
             return ExitCode.COULD_NOT;
@@ -145,12 +147,12 @@ final class GetCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private Optional<Found> find(Database db, TableName name, byte[] exact, boolean withPlace) throws IOException {
+    private Optional<Entry> find(Database db, TableName name, byte[] exact, Detail detail) throws IOException {
         OneShard.note(db, name, messages());
-        Found found = At.of(db, at).find(name, exact, withPlace);
+        Entry found = get(db, name, exact, detail);
         if (found == null && base64 && !key.exact()) {
             byte[] decoded = key.canonicalBase64();
-            found = decoded == null ? null : At.of(db, at).find(name, decoded, withPlace);
+            found = decoded == null ? null : get(db, name, decoded, detail);
         }
         if (found == null) {
             UnknownTable.note(db, name, messages());
@@ -158,12 +160,19 @@ final class GetCommand extends BaseCommand {
         return Optional.ofNullable(found);
     }
 
-    private void print(Found found, byte[] value, OutputFormat format) throws IOException {
+    private @Nullable Entry get(Database db, TableName name, byte[] bytes, Detail detail) throws IOException {
+        try {
+            return AtOption.of(db, at).get(name, bytes, detail);
+        } catch (NoSuchMomentException e) {
+            throw db.spansShards() ? new UsageException("in the shard of this key, " + e.getMessage()) : e;
+        }
+    }
+
+    private void print(Entry found, byte[] value, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
             Revision revision = found.revision();
             Place place = found.place();
-            try (Rows rows = Rows.object(out(), COLUMNS, base64)) {
-                rows.add(
+            @Nullable Object[] cells = {
                         revision.key(),
                         value,
                         revision.table().toString(),
@@ -171,7 +180,10 @@ final class GetCommand extends BaseCommand {
                         place == null ? null : place.height(),
                         place == null ? null : place.blockHash().toString(),
                         place == null ? null : place.timestamp(),
-                        revision.expiresAt() == 0 ? null : revision.expiresAt());
+                        revision.expiresAt() == 0 ? null : revision.expiresAt()};
+boolean named = AuthorColumns.isNamed(found);
+try (Rows rows = Rows.object(out(), named ? AuthorColumns.after(COLUMNS) : COLUMNS, base64)) {
+rows.add(named ? AuthorColumns.after(cells, found) : cells);
             }
             return;
         }

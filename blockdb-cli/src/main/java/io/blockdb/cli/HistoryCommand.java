@@ -2,13 +2,14 @@ package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.Found;
-import io.blockdb.cli.database.Place;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.Revision;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Place;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -22,6 +23,7 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Deleted, expired and erased revisions are included. Exit code 1: the key was never written.",
+            "Revisions that a principal has written name it, by its id and, if you may see that, by its name.",
             "",
             "Examples:",
             "  blockdb-cli history session/7 --table sessions",
@@ -37,6 +39,9 @@ final class HistoryCommand extends BaseCommand {
             Column.text("state", "STATE"),
             Column.time("expires_at", ""),
             Column.bytes("value", "VALUE"));
+
+    /** A table shows the author before the value, in the place of a column that it leaves out. */
+    private static final int SHOWN_AUTHOR = 5;
 
     @Mixin
     private KeyArgument key;
@@ -74,14 +79,20 @@ final class HistoryCommand extends BaseCommand {
 
     private boolean print(Database db, TableName name, byte[] bytes, OutputFormat format) throws IOException {
         OneShard.note(db, name, messages());
-        List<Found> revisions = db.now().history(name, bytes, true);
+        List<Entry> revisions = Database.history(db.now(), name, bytes);
         if (revisions.isEmpty()) {
             UnknownTable.note(db, name, messages());
             return false;
         }
         long now = TimeToLive.expiry(session().clock(), 0);
-        try (Rows rows = Rows.of(format, session(), COLUMNS)) {
-            for (Found found : revisions) {
+        boolean named = format != OutputFormat.RAW && revisions.stream().anyMatch(AuthorColumns::isNamed);
+boolean shown = named && format == OutputFormat.TABLE;
+List<Column> columns = new ArrayList<>(named ? AuthorColumns.after(COLUMNS) : COLUMNS);
+if (shown) {
+columns.set(SHOWN_AUTHOR, Column.text("author", "AUTHOR"));
+}
+try (Rows rows = Rows.of(format, session(), columns)) {
+            for (Entry found : revisions) {
                 Revision revision = found.revision();
                 Place place = found.requirePlace();
                 if ((from != null && place.timestamp() < from) || (to != null && place.timestamp() >= to)) {
@@ -89,14 +100,18 @@ final class HistoryCommand extends BaseCommand {
                 }
                 boolean expired = revision.expiresAt() != 0 && revision.expiresAt() <= now;
                 String state = RevisionState.name(revision);
-                rows.add(
+                @Nullable Object[] cells = {
                         revision.key(),
                         revision.sequence(),
                         place.height(),
                         place.timestamp(),
                         expired && revision.state() == Revision.State.PRESENT ? "expired" : state,
                         revision.expiresAt() == 0 ? null : revision.expiresAt(),
-                        RevisionState.value(revision, format));
+                        RevisionState.value(revision, format)};
+if (shown) {
+cells[SHOWN_AUTHOR] = AuthorColumns.text(found);
+}
+rows.add(named ? AuthorColumns.after(cells, found) : cells);
             }
         }
         return true;

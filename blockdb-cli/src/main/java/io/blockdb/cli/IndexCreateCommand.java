@@ -6,6 +6,7 @@ import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Text;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,14 +55,11 @@ final class IndexCreateCommand extends BaseCommand {
         OutputFormat format = format();
         TableName of = TableOption.parseWritable(table);
         Commit commit = database().writing(db -> {
-            try (ProgressBar bar = new ProgressBar(session(), "Indexing")) {
-                return db.createIndex(
-                        of,
-                        name,
-                        String.join(", ", fields),
-                        unique,
-                        (done, total) -> bar.showWithTimeLeft(done, total, Counts.format(done, "entry")));
-            }
+Commit declared = db.define(new Operation.CreateIndex(of, name, String.join(", ", fields), unique));
+try (ProgressBar bar = new ProgressBar(session(), "Indexing")) {
+db.buildIndexes((done, total) -> bar.showWithTimeLeft(done, total, Counts.format(done, "entry")));
+}
+return declared;
         });
         String sentence = commit.existing() ? "Index %s already exists" : "Successfully created index %s";
         TableChange.print(out(), format, sentence.formatted(Text.printable(name)), table, commit);

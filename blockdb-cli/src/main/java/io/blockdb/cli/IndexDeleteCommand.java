@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Text;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -30,7 +31,7 @@ final class IndexDeleteCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         TableName of = TableOption.parseWritable(table);
-        Commit commit = database().writing(db -> db.deleteIndex(of, name));
+        Commit commit = database().writing(db -> db.define(new Operation.DeleteIndex(of, name)));
         TableChange.print(
                 out(), format, "Successfully deleted index %s".formatted(Text.printable(name)), table, commit);
         return ExitCode.DONE;

@@ -4,7 +4,6 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.cli.remote.RemoteProofs;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -65,7 +64,7 @@ public final class LedgerOption {
             throw new UsageException("--ledger: " + e.getMessage());
         }
         RemoteDatabase server = ServedShards.serverOf(source);
-        DatabaseSource ledger = server == null ? source : new RemoteSource(RemoteProofs.ledger(server, wanted, false));
+        DatabaseSource ledger = server == null ? source : new RemoteSource(server.ledger(wanted, false));
         if (ledger.reading(Database::keys).stream()
                 .noneMatch(key -> key.key().origin().ledgerId().equals(wanted))) {
             throw new UsageException("--ledger: this database is not ledger " + wanted + "; 'key' shows which it is");

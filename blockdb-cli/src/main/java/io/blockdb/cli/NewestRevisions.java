@@ -2,8 +2,8 @@ package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.data.OperationLine;
-import io.blockdb.cli.database.Moment;
 import io.blockdb.db.Revision;
+import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,7 +31,7 @@ public final class NewestRevisions {
                     operations.get(one).key(), operations.get(other).key()));
             List<byte[]> keys =
                     numbers.stream().map(number -> operations.get(number).key()).toList();
-            List<@Nullable Revision> found = moment.findAll(table.getKey(), keys);
+            List<@Nullable Revision> found = moment.getAll(table.getKey(), keys);
             for (int i = 0; i < found.size(); i++) {
                 newest.set(numbers.get(i), found.get(i));
             }

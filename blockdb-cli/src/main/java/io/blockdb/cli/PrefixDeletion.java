@@ -2,8 +2,6 @@ package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.Entries;
-import io.blockdb.cli.database.Moment;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
@@ -16,6 +14,12 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.service.At;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -23,7 +27,6 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes all keys of a versioned table with a prefix: the keys that existed when the user was shown their number.
@@ -43,12 +46,8 @@ final class PrefixDeletion {
     private final KeyRange range;
     private long deleted;
 
-    /** What will be deleted: the number of keys, as of a height or a cut. */
-    private record Plan(long height, @Nullable String cut, long keys) {
-        Moment moment(Database db) throws IOException {
-            return cut == null ? db.at(height) : db.atCut(cut);
-        }
-    }
+    /** What will be deleted: the number of keys, as of a moment. */
+    private record Plan(Cut cut, long keys) {}
 
     PrefixDeletion(Session session, TableName table, byte[] prefix) {
         this.session = session;
@@ -89,7 +88,8 @@ final class PrefixDeletion {
 
     private Plan plan(Database db) throws IOException {
         Moment now = db.now();
-        for (TableInfo info : now.tables()) {
+        for (Moment.Table listed : now.tables(false)) {
+TableInfo info = listed.info();
             if (info.name().equals(table) && info.policy() != TablePolicy.VERSIONED) {
                 throw new RefusedException(
                         RefusedException.Reason.NOT_VERSIONED,
@@ -102,14 +102,14 @@ final class PrefixDeletion {
         if (keys == 0) {
             UnknownTable.note(db, table, session.messages());
         }
-        return new Plan(now.height(), now.cut(), keys);
+        return new Plan(now.cut(), keys);
     }
 
     private void delete(DatabaseSource source, Plan plan) throws IOException {
         boolean done = false;
         try (ProgressBar bar = new ProgressBar(session, "Deleting")) {
             done = source.signing(db -> {
-                try (Entries keys = plan.moment(db).keys(table, range, false)) {
+                try (Entries keys = db.read(At.NOW.cut(plan.cut())).scan(Scan.of(table, range, Detail.KEY))) {
                     List<byte[]> batch = new ArrayList<>();
                     int bytes = 0;
                     while (keys.next()) {
@@ -164,7 +164,7 @@ final class PrefixDeletion {
         byte[] last = keys.get(keys.size() - 1);
         KeyRange around = KeyRange.between(keys.get(0), Arrays.copyOf(last, last.length + 1));
         Set<ByteBuffer> there = new HashSet<>();
-        try (Entries entries = db.now().keys(table, around, false)) {
+        try (Entries entries = db.now().scan(Scan.of(table, around, Detail.KEY))) {
             while (entries.next()) {
                 there.add(ByteBuffer.wrap(entries.key()));
             }

@@ -71,6 +71,6 @@ public final class RemoteSource implements DatabaseSource {
 
     @Override
     public VerifyReport verify(VerifyScope scope, VerifyProgress progress) throws IOException {
-        return database.verify(scope);
+        return database.verify(scope).total();
     }
 }

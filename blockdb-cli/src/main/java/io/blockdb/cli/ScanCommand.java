@@ -2,8 +2,6 @@ package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.Entries;
-import io.blockdb.cli.database.Moment;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
@@ -11,6 +9,10 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.session.Session;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -76,9 +78,9 @@ final class ScanCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = At.Text.class,
+            converter = AtOption.Text.class,
             description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
-    private @Nullable At at;
+    private @Nullable AtOption at;
 
     @Override
     protected List<OutputFormat> formats() {
@@ -119,7 +121,7 @@ final class ScanCommand extends BaseCommand {
     private int count(TableName name, KeyRange range, OutputFormat format) throws IOException {
         long keys = database().reading(db -> {
             OneShard.note(db, name, messages());
-            long found = At.of(db, at).count(name, range, session().cancellation()::check);
+            long found = AtOption.of(db, at).count(name, range, session().cancellation()::check);
             if (found == 0) {
                 UnknownTable.note(db, name, messages());
             }
@@ -145,17 +147,18 @@ final class ScanCommand extends BaseCommand {
     private boolean scan(Database db, TableName name, KeyRange range, OutputFormat format, long most)
             throws IOException {
         OneShard.note(db, name, messages());
-        Moment moment = At.of(db, at);
+        Moment moment = AtOption.of(db, at);
+        Scan scan = new Scan(name, range, keysOnly ? Detail.KEY : Detail.VALUE, reverse, false, Scan.MANY);
         long written = 0;
         boolean more;
-        try (Entries entries = keysOnly ? moment.keys(name, range, reverse) : moment.entries(name, range, reverse);
+        try (Entries entries = moment.scan(scan);
                 Rows rows = Rows.of(format, session(), keysOnly ? KEYS : COLUMNS)) {
             more = entries.next();
             while (more && written < most) {
                 if (keysOnly) {
                     rows.add(entries.key(), name.toString(), written(entries.sequence()));
                 } else {
-                    row(rows, name, entries.revision(), format);
+                    row(rows, name, entries.entry().revision(), format);
                 }
                 written++;
                 more = entries.next();

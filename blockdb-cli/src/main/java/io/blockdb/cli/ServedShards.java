@@ -2,7 +2,6 @@ package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.cli.remote.RemoteProofs;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
@@ -21,7 +20,7 @@ public record ServedShards(RemoteDatabase server, Receipt receipt, ShardLayout l
     /** Asks for the shards. Returns null for a directory, and for a server with one ledger. */
     public static @Nullable ServedShards of(DatabaseSource source) throws IOException {
         RemoteDatabase server = serverOf(source);
-        Receipt receipt = server == null ? null : RemoteProofs.layout(server);
+        Receipt receipt = server == null ? null : server.layout();
         try {
             return server == null || receipt == null
                     ? null
@@ -42,11 +41,11 @@ public record ServedShards(RemoteDatabase server, Receipt receipt, ShardLayout l
 
     /** The ledger of a shard. */
     public DatabaseSource shard(int shard) {
-        return new RemoteSource(RemoteProofs.ledger(server, layout.ledger(shard), false));
+        return new RemoteSource(server.ledger(layout.ledger(shard), false));
     }
 
     /** Like {@link #shard}, with the signatures of all members that hold it. */
     public DatabaseSource cosigned(int shard) {
-        return new RemoteSource(RemoteProofs.ledger(server, layout.ledger(shard), true));
+        return new RemoteSource(server.ledger(layout.ledger(shard), true));
     }
 }

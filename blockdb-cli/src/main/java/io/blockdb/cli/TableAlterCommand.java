@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Text;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -44,7 +45,7 @@ final class TableAlterCommand extends BaseCommand {
         OutputFormat format = format();
         TableName table = TableOption.parseWritable(name);
         boolean on = erasable == Switch.ON;
-        Commit commit = database().signing(db -> db.alterTable(table, on));
+        Commit commit = database().signing(db -> db.define(new Operation.AlterTable(table, on)));
         String sentence = commit.existing() ? "Table %s already has this setting" : "Successfully altered table %s";
         TableChange.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;

@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Text;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -64,7 +65,7 @@ final class TableCreateCommand extends BaseCommand {
         OutputFormat format = format();
         TableName table = TableOption.parseWritable(name);
         TablePolicy chosen = policy(policy);
-        Commit commit = database().writing(db -> db.createTable(table, chosen, erasable));
+        Commit commit = database().writing(db -> db.define(new Operation.CreateTable(table, chosen, erasable)));
         String sentence = commit.existing() ? "Table %s already exists" : "Successfully created table %s";
         TableChange.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;

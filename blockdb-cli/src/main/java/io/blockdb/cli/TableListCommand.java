@@ -8,9 +8,9 @@ import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
+import io.blockdb.service.Moment;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -58,14 +58,15 @@ final class TableListCommand extends BaseCommand {
     }
 
     private int list(Database db, OutputFormat format) throws IOException {
-        Map<TableName, TableSize> sizes = db.tableSizes();
+        List<Moment.Table> tables = db.now().tables(true);
         boolean shown = format == OutputFormat.TABLE;
         List<Column> columns = format == OutputFormat.RAW ? COLUMNS.subList(0, RAW_COLUMNS) : COLUMNS;
         try (Rows rows = Rows.of(format, session(), shown ? SHOWN : columns)) {
-            for (TableInfo table : db.tables()) {
+            for (Moment.Table listed : tables) {
+TableInfo table = listed.info();
                 String name = table.name().toString();
                 String policy = table.policy().toString();
-                TableSize size = sizes.get(table.name());
+                TableSize size = listed.size();
                 if (shown) {
                     rows.add(name, policy, table.erasable(), creation(table), size == null ? null : text(size));
                 } else if (format == OutputFormat.RAW) {

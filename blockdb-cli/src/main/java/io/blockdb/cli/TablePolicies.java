@@ -2,7 +2,7 @@ package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.NotAllowedException;
+import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import java.io.IOException;

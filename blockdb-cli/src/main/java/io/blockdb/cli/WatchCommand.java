@@ -7,9 +7,13 @@ import io.blockdb.cli.output.FixedRows;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.remote.Watching;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.Request;
+import io.blockdb.db.Revision;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -77,7 +81,7 @@ final class WatchCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        Watching.Asked asked = asked();
+        Function<@Nullable String, Request> asked = asked();
         try (Watching watching = RemoteSource.required(root(), "watch")
                         .watch(asked, session().cancellation()::pause);
                 Printer printer = new Printer(format)) {
@@ -98,9 +102,9 @@ final class WatchCommand extends BaseCommand {
             this.format = format;
         }
 
-        void print(Watching.Entry entry) throws IOException {
+        void print(EntryCalls.Watched entry) throws IOException {
             if (rows == null) {
-                ledgers = entry.ledger() != null;
+                ledgers = !entry.entry().ledger().isEmpty();
                 rows = rows(format, ledgers);
             }
             rows.add(cells(entry, ledgers));
@@ -114,7 +118,7 @@ final class WatchCommand extends BaseCommand {
         }
     }
 
-    private Watching.Asked asked() {
+    private Function<@Nullable String, Request> asked() {
         if (key != null && prefix != null) {
             throw new UsageException("KEY and --prefix exclude each other");
         }
@@ -133,13 +137,10 @@ final class WatchCommand extends BaseCommand {
                     "a table called * cannot be watched alone, because * means all tables; see --all-tables");
         }
         Encoding written = encoding == null ? Encoding.TEXT : encoding;
-        return new Watching.Asked(
-                allTables ? ALL_TABLES : name.toString(),
-                key == null ? null : Limits.key(written.decode("KEY", key)),
-                prefix == null ? null : written.decode("--prefix", prefix),
-                from,
-                values,
-                ledger);
+        byte[] one = key == null ? null : Limits.key(written.decode("KEY", key));
+byte[] begin = prefix == null ? null : written.decode("--prefix", prefix);
+String watched = allTables ? ALL_TABLES : name.toString();
+return lastId -> EntryCalls.watch(watched, one, begin, ledger, from, values, lastId);
     }
 
     /** Rows that are written as soon as they are added. */
@@ -169,21 +170,22 @@ final class WatchCommand extends BaseCommand {
         }
     }
 
-    private @Nullable Object[] cells(Watching.Entry entry, boolean ledgers) {
+    private @Nullable Object[] cells(EntryCalls.Watched entry, boolean ledgers) {
+        Revision revision = entry.entry().revision();
         List<@Nullable Object> cells = new ArrayList<>();
-        cells.add(entry.sequence());
+        cells.add(revision.sequence());
         cells.add(entry.timestamp());
-        cells.add(entry.kind());
-        cells.add(entry.table());
-        cells.add(entry.key());
+        cells.add(revision.state() == Revision.State.DELETED ? "delete" : "put");
+        cells.add(revision.table().toString());
+        cells.add(revision.key());
         cells.add(entry.height());
-        cells.add(entry.expiresAt() == 0 ? null : entry.expiresAt());
+        cells.add(revision.expiresAt() == 0 ? null : revision.expiresAt());
         cells.add(entry.author().isEmpty() ? null : entry.author());
         if (values) {
-            cells.add(entry.value());
+            cells.add(revision.value());
         }
         if (ledgers) {
-            cells.add(entry.ledger());
+            cells.add(entry.entry().ledger());
         }
         return cells.toArray();
     }

@@ -1,252 +1,97 @@
 package io.blockdb.client;
 
-import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
-import io.blockdb.proof.Bundle;
-import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.GrowthProof;
+import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.Selection;
+import io.blockdb.db.IndexInfo;
+import io.blockdb.db.TableInfo;
 import io.blockdb.proof.MalformedException;
-import io.blockdb.proof.Receipt;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Place;
+import io.blockdb.service.Written;
+import java.io.IOException;
+import java.util.function.Function;
 
-/**
- * Parses answers. Each method throws {@link MalformedAnswerException} if the answer does not have the expected form.
- */
+/** Converts what the shared calls have read into the client's own types. */
 final class Answers {
     private Answers() {}
 
-    private static Json success(Answer answer) {
-        Json json = Json.parse(answer.body(), "the answer");
-        if (!json.flag("success")) {
-            throw new MalformedAnswerException(
-                    "the answer has the status " + answer.status() + " and says that it failed");
-        }
-        return json;
-    }
-
-    static Commit commit(Answer answer) {
-        Json json = success(answer);
-        return commit(json, json.number("sequence_number"), 1);
-    }
-
-    static Commit batch(Answer answer, int operations) {
-        Json json = success(answer);
-        List<Json> results = json.objects("results");
-        if (results.size() != operations) {
-            throw new MalformedAnswerException(
-                    "the answer has " + results.size() + " results for " + operations + " operations");
-        }
-        return commit(json, results.get(0).number("sequence_number"), operations);
-    }
-
-    private static Commit commit(Json json, long sequence, int operations) {
+    static Commit commit(Written written) {
+        var commit = written.commit();
         return new Commit(
-                ledgerId(json),
-                sequence,
-                operations,
-                json.number("height"),
-                hash(json),
-                json.number("timestamp"),
-                Boolean.TRUE.equals(json.flagOrNull("existing")),
-                json.textOrNull("tx_id"));
+                LedgerId.parse(written.ledger()),
+                commit.sequence(),
+                commit.entries(),
+                commit.height(),
+                commit.blockHash(),
+                commit.timestamp(),
+                commit.existing(),
+                written.transaction());
     }
 
-    static LedgerId ledgerId(Json json) {
-        try {
-            return LedgerId.parse(json.text("ledger_id"));
-        } catch (IllegalArgumentException e) {
-            throw new MalformedAnswerException("the answer's ledger_id is invalid: " + e.getMessage(), e);
-        }
+    static Key key(Entry entry) {
+        return new Key(entry.revision().table().toString(), entry.revision().key());
     }
 
-    private static Hash hash(Json json) {
-        try {
-            return Hash.parse(json.text("block_hash"));
-        } catch (IllegalArgumentException e) {
-            throw new MalformedAnswerException("the answer's block_hash is invalid", e);
-        }
+    static boolean isDeletion(Entry entry) {
+        return entry.revision().state() == io.blockdb.db.Revision.State.DELETED;
     }
 
-    /** The answer to a get, which must be about the key that was asked for, and the ledger that gave it. */
-    static Map.Entry<LedgerId, Revision> found(Answer answer, Key key) {
-        Json json = success(answer);
-        if (!new Key(json.text("table"), json.bytes("key")).equals(key)) {
-            throw new MalformedAnswerException("the answer is about a different key than the one requested");
-        }
-        return Map.entry(ledgerId(json), revision(json, key, false, json.bytes("value")));
-    }
-
-    private static Revision revision(Json json, Key key, boolean deletion, byte @Nullable [] value) {
+    static Revision revision(Entry entry) {
+        var revision = entry.revision();
+        Place place = entry.requirePlace();
+        Entry.Author author = entry.author();
         return new Revision(
-                key,
-                deletion,
-                value,
-                json.number("sequence_number"),
-                json.number("height"),
-                hash(json),
-                json.number("timestamp"),
-                numberOr(json, "expires_at", 0),
-                numberOr(json, "erasure_sequence", -1));
+                key(entry),
+                isDeletion(entry),
+                revision.value(),
+                revision.sequence(),
+                place.height(),
+                place.blockHash(),
+                place.timestamp(),
+                revision.expiresAt(),
+                revision.erasureSequence(),
+                author == null ? "" : author.id(),
+                author == null ? null : author.name());
     }
 
-    private static long numberOr(Json json, String name, long absent) {
-        Long number = json.numberOrNull(name);
-        return number == null ? absent : number;
+    static Row row(Entry entry) {
+        var revision = entry.revision();
+        return new Row(key(entry), revision.value(), revision.sequence(), revision.expiresAt(), revision.erasureSequence());
     }
 
-    static Page<Revision> history(Answer answer, Key key) {
-        Json json = success(answer);
-        List<Revision> revisions = new ArrayList<>();
-        for (Json item : json.objects("revisions")) {
-            revisions.add(revision(item, key, isDeletion(item), item.bytesOrNull("value")));
-        }
-        return new Page<>(revisions, json.textOrNull("cursor"));
+    static <T> Page<T> page(Selection.Page page, Function<Entry, T> item) {
+        Cut cut = page.cut();
+        return new Page<>(
+                page.entries().stream().map(item).toList(),
+                page.cursor(),
+                cut != null && cut.hasShards() ? cut.toString() : null);
     }
 
-    static boolean isDeletion(Json json) {
-        String kind = json.text("kind");
-        return switch (kind) {
-            case "put" -> false;
-            case "delete" -> true;
-            default -> throw new MalformedAnswerException("an entry has the kind '" + kind + "', not put or delete");
-        };
+    static Page<Row> rows(Selection.Page page) {
+        return page(page, Answers::row);
     }
 
-    static Page<Key> keys(Answer answer, String table) {
-        Json json = success(answer);
-        List<Key> keys = new ArrayList<>();
-        for (Json item : json.objects("entries")) {
-            keys.add(key(table, item.bytes("key")));
-        }
-        return new Page<>(keys, json.textOrNull("cursor"));
+    static Page<Key> keys(Selection.Page page) {
+        return page(page, Answers::key);
     }
 
-    /** The number of keys that one request counted. */
-    static Page<Long> count(Answer answer) {
-        Json json = success(answer);
-        return new Page<>(List.of(json.number("count")), json.textOrNull("cursor"));
+    static Table table(TableInfo info) {
+        return new Table(info.name().toString(), Table.Policy.valueOf(info.policy().name()), info.erasable());
     }
 
-    static Found searched(Answer answer, String table) {
-        Json json = success(answer);
-        return new Found(rows(json, table), json.textOrNull("index"), json.number("examined"));
+    static Index index(IndexInfo info) {
+        return new Index(
+                info.table().toString(), info.name(), info.fields(), info.unique(), info.indexed(), info.entries(), info.bytes());
     }
 
-    static List<Index> indexes(Answer answer) {
-        return success(answer).objects("indexes").stream()
-                .map(json -> new Index(
-                        json.text("table"),
-                        json.text("name"),
-                        json.text("fields"),
-                        json.flag("unique"),
-                        json.number("indexed"),
-                        json.number("entries"),
-                        json.number("bytes")))
-                .toList();
-    }
-
-    static Page<Row> rows(Answer answer, String table) {
-        return rows(success(answer), table);
-    }
-
-    private static Page<Row> rows(Json json, String table) {
-        List<Row> rows = new ArrayList<>();
-        for (Json item : json.objects("entries")) {
-            rows.add(new Row(
-                    key(table, item.bytes("key")),
-                    item.bytesOrNull("value"),
-                    item.number("sequence_number"),
-                    numberOr(item, "expires_at", 0),
-                    numberOr(item, "erasure_sequence", -1)));
-        }
-        return new Page<>(rows, json.textOrNull("cursor"), json.textOrNull("cut"));
-    }
-
-    /** A key from an answer, which may exceed the limits for keys. */
-    static Key key(String table, byte[] bytes) {
-        try {
-            return new Key(table, bytes);
-        } catch (IllegalArgumentException e) {
-            throw new MalformedAnswerException("the answer has an impossible key: " + e.getMessage(), e);
-        }
-    }
-
-    static List<Table> tables(Answer answer) {
-        List<Table> tables = new ArrayList<>();
-        for (Json table : success(answer).objects("tables")) {
-            tables.add(table(table));
-        }
-        return List.copyOf(tables);
-    }
-
-    static VerifyResult verified(Answer answer) {
-        Json json = success(answer);
+    static VerifyResult verified(Fields report) throws IOException, MalformedException {
         return new VerifyResult(
-                json.flag("blockchain_valid"),
-                json.number("blocks_verified"),
-                json.number("entries_verified"),
-                json.number("verification_time_ms"),
-                json.listOrEmpty("failures").isEmpty()
-                        ? List.of()
-                        : json.objects("failures").stream().map(Json::all).toList());
-    }
-
-    /** The sequence number of the entry that records an erasure, or declares or deletes an index. */
-    static long sequence(Answer answer) {
-        return success(answer).number("sequence_number");
-    }
-
-    /** The table that was created or altered. */
-    static Table table(Answer answer) {
-        return table(success(answer));
-    }
-
-    private static Table table(Json json) {
-        return new Table(json.text("name"), Table.Policy.parse(json.text("policy")), json.flag("erasable"));
-    }
-
-    /** Verifier keys, one per line. */
-    static List<String> lines(Answer answer) {
-        return new String(answer.body(), StandardCharsets.UTF_8).lines().toList();
-    }
-
-    static Map<String, Object> fields(Answer answer) {
-        return Json.parse(answer.body(), "the answer").all();
-    }
-
-    static Checkpoint checkpoint(Answer answer) {
-        try {
-            return Checkpoint.parse(answer.body());
-        } catch (MalformedException e) {
-            throw new MalformedAnswerException("the answer is not a checkpoint: " + e.getMessage(), e);
-        }
-    }
-
-    static GrowthProof growth(Answer answer) {
-        try {
-            return GrowthProof.parse(answer.body());
-        } catch (MalformedException e) {
-            throw new MalformedAnswerException("the answer is not a consistency proof: " + e.getMessage(), e);
-        }
-    }
-
-    static Bundle bundle(Answer answer) {
-        try {
-            return Bundle.parse(answer.body());
-        } catch (MalformedException e) {
-            throw new MalformedAnswerException("the answer is not a bundle: " + e.getMessage(), e);
-        }
-    }
-
-    static Receipt receipt(Answer answer) {
-        try {
-            return Receipt.parse(answer.body());
-        } catch (MalformedException e) {
-            throw new MalformedAnswerException("the answer is not a receipt: " + e.getMessage(), e);
-        }
+                report.truth("blockchain_valid"),
+                report.number("blocks_verified"),
+                report.number("entries_verified"),
+                report.number("verification_time_ms"),
+                report.objectsIfAny("failures", Fields::asMap));
     }
 }

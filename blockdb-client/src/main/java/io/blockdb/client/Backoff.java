@@ -1,5 +1,7 @@
 package io.blockdb.client;
 
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.Transport;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time.
  */
-final class Backoff {
+final class Backoff implements Transport.Patience {
     static final Duration FIRST = Duration.ofMillis(50);
     static final Duration LONGEST = Duration.ofSeconds(2);
 
@@ -42,5 +44,10 @@ final class Backoff {
         }
         Duration passed = Duration.ofNanos(timing.nanoTime() - begin);
         return passed.plus(pause).compareTo(patience) > 0 ? null : pause;
+    }
+
+    @Override
+    public @Nullable Duration pauseAfter(CallException failure) {
+        return next(failure.retryAfter());
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.client.wire.Write;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -16,33 +17,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class Batch {
-    /** The condition that a key is absent. */
-    static final long ABSENT = -1;
-
     private static final Pattern IDEMPOTENCY_KEY = Pattern.compile("[\\x21-\\x7e]{1,128}");
 
     private final List<Operation> operations = new ArrayList<>();
-    /** For each key with a condition, the expected sequence number, or {@link #ABSENT}. */
+    /** For each key with a condition, the expected sequence number, or {@link Write#ABSENT}. */
     private final Map<Key, Long> conditions = new HashMap<>(0);
 
     private @Nullable String idempotencyKey;
 
-    /**
-     * One write.
-     *
-     * @param value null for a delete
-     * @param ttlSeconds 0 if it does not expire
-     * @param expected the sequence number that the key must have, {@link #ABSENT}, or null for no condition
-     */
-    record Operation(
-            Key key,
-            byte @Nullable [] value,
-            long ttlSeconds,
-            @Nullable Long expected) {
-        Operation(Key key, byte @Nullable [] value, long ttlSeconds) {
-            this(key, value, ttlSeconds, null);
-        }
-    }
+    /** One write. Its value is null for a delete, and its lifetime is 0 if it does not expire. */
+    private record Operation(Key key, byte @Nullable [] value, long ttlSeconds) {}
 
     /** Puts a key. */
     public Batch put(Key key, byte[] value) {
@@ -92,7 +76,7 @@ public final class Batch {
 
     /** Writes the batch only if a key is absent: never written, deleted or expired. As {@link #expect}. */
     public Batch expectAbsent(Key key) {
-        conditions.put(key, ABSENT);
+        conditions.put(key, Write.ABSENT);
         return this;
     }
 
@@ -120,22 +104,22 @@ public final class Batch {
     /**
      * The operations with their conditions.
      *
-     * @throws IllegalArgumentException if a condition is on a key that the batch does not write
+     * @throws IllegalArgumentException if there are none, or a condition is on a key that the batch does not write
      */
-    List<Operation> operations() {
-        if (conditions.isEmpty()) {
-            return operations;
-        }
+    List<Write> writes() {
         Map<Key, Long> left = new HashMap<>(conditions);
-        List<Operation> conditional = new ArrayList<>(operations.size());
+        List<Write> writes = new ArrayList<>(operations.size());
         for (Operation each : operations) {
-            conditional.add(new Operation(each.key(), each.value(), each.ttlSeconds(), left.remove(each.key())));
+            Key key = each.key();
+            writes.add(new Write(key.tableName(), key.bytes(), each.value(), each.ttlSeconds(), 0, left.remove(key)));
         }
         if (!left.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "the batch has a condition on " + left.keySet() + " and does not write it");
+            throw new IllegalArgumentException("the batch has a condition on " + left.keySet() + " and does not write it");
         }
-        return conditional;
+        if (writes.isEmpty()) {
+            throw new IllegalArgumentException("the batch is empty");
+        }
+        return writes;
     }
 
     @Nullable

@@ -1,42 +1,39 @@
 package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.Errand;
+import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.Problem;
+import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProvedEntry;
+import io.blockdb.service.Detail;
+import io.blockdb.service.ErrorCode;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A client of a BlockDB server.
  *
- * <pre>{@code
- * try (BlockDbClient client = BlockDbClient.builder("https://ledger.example:8080")
- *         .token(System.getenv("BLOCKDB_TOKEN"))
- *         .verifierKeys("blockdb/f5b165224a58b791df6af1d8303e61cd+0c8848c5+AX…")
- *         .checkpointStore(CheckpointStore.inFile(Path.of("ledger.checkpoint")))
- *         .build()) {
- *     Commit commit = client.put(Key.of("invoice-17"), "paid");
- *     String value = client.get(Key.of("invoice-17")).orElseThrow().text();
- *     ProvedReceipt proved = client.receipt(commit.ledgerId(), commit.sequence());
- *     Files.writeString(Path.of("invoice-17.receipt"), proved.receipt().toJson());
- * }
- * }</pre>
- *
- * <p><b>Retries.</b> A call that fails on the way is repeated after a growing pause, for as long as
- * {@link BlockDbClientBuilder#retryFor} allows, with another server if there are several. Only calls that are safe to
- * repeat are repeated: reads; writes to write-once tables, where an identical write has no further effect; and all
- * other writes, because the client sends an {@code Idempotency-Key} with each, by which the server recognises it for 24
- * hours. {@link #alterTable} and {@link #deleteIndex} are not repeated once they may have arrived.
- * If a write may have been carried out but no
- * answer confirms it, the call always fails with {@link OutcomeUnknownException}.
+ * <p><b>Retries.</b> A call that fails on the way is repeated if that is safe, for as long as
+ * {@link BlockDbClientBuilder#retryFor} allows, with another server if there are several. No write happens twice. If a
+ * write may have been carried out but no answer confirms it, the call fails with {@link OutcomeUnknownException}.
  *
  * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #receipt(Key)}, {@link #getVerified} and
  * {@link #checkpoint} check what the server returns, and remember the newest checkpoint. A checkpoint that does not
@@ -50,28 +47,20 @@ import org.jspecify.annotations.Nullable;
  * calls.
  */
 public final class BlockDbClient implements AutoCloseable {
-    private final Transport transport;
-    private final Duration timeout;
-    private final int answerLengthMax;
+    private final Sender sender;
+    private final Admin admin;
     private final Writes writes;
     private final ServedProofs proofs;
     private final @Nullable TrustedDatabase trusted;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
-    BlockDbClient(
-            Transport transport, Duration timeout, int answerLengthMax, @Nullable Keyring keys, CheckpointStore store) {
-        this.transport = transport;
-        this.timeout = timeout;
-        this.answerLengthMax = answerLengthMax;
-        this.proofs = new ServedProofs(transport, timeout, false);
+    BlockDbClient(Sender sender, @Nullable Keyring keys, CheckpointStore store) {
+        LedgerId ledger = keys == null ? null : keys.ledgers().get(0);
+        this.sender = sender;
+        this.proofs = new ServedProofs(sender, false);
         this.trusted = keys == null ? null : new TrustedDatabase(keys, store, proofs);
-        TablePolicies policies = new TablePolicies(transport, Call.get("/api/v1/tables", Call.JSON, timeout));
-        this.writes = new Writes(
-                transport,
-                policies,
-                timeout,
-                keys == null ? null : keys.ledgers().get(0),
-                this::checked);
+        this.writes = new Writes(sender, ledger, trusted);
+        this.admin = new Admin(sender, proofs, ledger);
     }
 
     /**
@@ -95,7 +84,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been written
      */
     public Commit put(Key key, byte[] value) {
-        return writes.put(key, value).await();
+        return write(new Batch().put(key, value));
     }
 
     /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
@@ -105,7 +94,7 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** Like {@link #put(Key, byte[])}, without waiting. */
     public CompletableFuture<Commit> putAsync(Key key, byte[] value) {
-        return writes.put(key, value);
+        return writeAsync(new Batch().put(key, value));
     }
 
     /**
@@ -115,12 +104,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been deleted
      */
     public Commit delete(Key key) {
-        return writes.delete(key).await();
+        return write(new Batch().delete(key));
     }
 
     /** Like {@link #delete}, without waiting. */
     public CompletableFuture<Commit> deleteAsync(Key key) {
-        return writes.delete(key);
+        return writeAsync(new Batch().delete(key));
     }
 
     /**
@@ -131,12 +120,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if the whole batch may have been written
      */
     public Commit write(Batch batch) {
-        return writes.write(batch).await();
+        return sender.await(writes.of(batch));
     }
 
     /** Like {@link #write}, without waiting. */
     public CompletableFuture<Commit> writeAsync(Batch batch) {
-        return writes.write(batch);
+        return sender.start(writes.of(batch));
     }
 
     /**
@@ -148,14 +137,34 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if there is no such entry, or its table was not erasable when it was written
      */
     public long erase(Key key, long sequence, String reason) {
-        return writes.erase(key, sequence, reason);
+        return writes.entry(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, null));
+    }
+
+    // ---- Transactions
+
+    /** Begins a transaction. The caller commits or closes it. */
+    public Transaction begin() {
+        return new Transaction(sender, false, writes::checked);
+    }
+
+    /** Begins a transaction that only reads. It may read any amount, and meets no conflict. */
+    public Transaction beginReadOnly() {
+        return new Transaction(sender, true, writes::checked);
+    }
+
+    /**
+     * Runs work in a transaction, commits it, and returns the work's result. After a conflict or a lost connection the
+     * work runs again, for as long as {@link BlockDbClientBuilder#retryFor} allows. If it throws, nothing is written.
+     */
+    public <T extends @Nullable Object> T transact(Function<Transaction, T> work) {
+        return Transaction.repeat(sender, this::begin, work);
     }
 
     // ---- Tables
 
     /** All tables. */
     public List<Table> tables() {
-        return writes.tables();
+        return sender.call(EntryCalls.tables(null, false)).tables().stream().map(table -> writes.learned(table.info())).toList();
     }
 
     /**
@@ -164,7 +173,8 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if it exists with other properties, or has entries already
      */
     public Table createTable(Table table) {
-        return writes.createTable(table);
+        TablePolicy policy = TablePolicy.valueOf(table.policy().name());
+return writes.table(AdminCalls.createTable(table.name(), policy, table.erasable()));
     }
 
     /**
@@ -173,7 +183,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
      */
     public Table alterTable(String name, boolean erasable) {
-        return writes.alterTable(name, erasable);
+        return writes.table(AdminCalls.alterTable(name, erasable));
     }
 
     // ---- Reading
@@ -184,34 +194,40 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if the value was erased ({@link RefusedException#erasureSequence}), or for another reason
      */
     public Optional<Revision> get(Key key) {
-        return get(key, null).await();
+        return sender.await(getting(key, null));
     }
 
     /** Like {@link #get(Key)}, without waiting. */
     public CompletableFuture<Optional<Revision>> getAsync(Key key) {
-        return get(key, null);
+        return sender.start(getting(key, null));
     }
 
     /**
      * Like {@link #get(Key)}, for the state after the block of the given height. Also empty if there is no such block.
      */
     public Optional<Revision> getAt(Key key, long height) {
-        return get(key, height).await();
+        return sender.await(getting(key, height));
     }
 
     /** Like {@link #get(Key)}, for the state of all shards at the {@link Page#cut} of an earlier answer. */
     public Optional<Revision> getAt(Key key, String cut) {
-        return get(key, cut).await();
+        return sender.await(getting(key, cut));
     }
 
-    private Pending<Optional<Revision>> get(Key key, @Nullable Object at) {
-        Call call = read(Paths.ofKey("/api/v1/get/", key).with("at", at));
-        Pending<Optional<Revision>> pending = new Pending<>();
-        return pending.endingAs(pending.now(call, transport.found(call, answer -> Answers.found(answer, key)))
+    /** Like {@link #get(Key)}, for the state of a past time. Also empty if the ledger does not reach that time. */
+    public Optional<Revision> getAt(Key key, Instant time) {
+        return sender.await(getting(key, time));
+    }
+
+    private Function<Errand, CompletableFuture<Optional<Revision>>> getting(Key key, @Nullable Object at) {
+        Call<Optional<Map.Entry<LedgerId, Revision>>> call = EntryCalls.get(key.tableName(), key.bytes(), at, Detail.AUTHOR)
+                .map(entry -> Map.entry(LedgerId.parse(entry.ledger()), Answers.revision(entry)))
+                .orEmpty(ErrorCode.NOT_FOUND);
+        return errand -> errand.send(call)
                 .thenCompose(found -> found.isEmpty() || trusted == null
                         ? CompletableFuture.completedFuture(found)
                         : trusted.checkRelated(found.get().getKey()).thenApply(related -> found))
-                .thenApply(found -> found.map(Map.Entry::getValue)));
+                .thenApply(found -> found.map(Map.Entry::getValue));
     }
 
     /**
@@ -228,24 +244,17 @@ public final class BlockDbClient implements AutoCloseable {
      * @param cursor of the previous page; null for the first
      */
     public Page<Row> scanPage(Scan scan, @Nullable String cursor) {
-        return page(scan, cursor).await();
+        return sender.call(scan.page(Detail.VALUE, cursor).map(Answers::rows));
     }
 
     /** Like {@link #scanPage}, without waiting. */
     public CompletableFuture<Page<Row>> scanPageAsync(Scan scan, @Nullable String cursor) {
-        return page(scan, cursor);
-    }
-
-    private Pending<Page<Row>> page(Scan scan, @Nullable String cursor) {
-        Call call = Call.get(scan.path(cursor), Call.JSON, timeout);
-        Pending<Page<Row>> pending = new Pending<>();
-        return pending.endingAs(pending.now(call, transport.send(call, answer -> Answers.rows(answer, scan.table()))));
+        return sender.start(errand -> errand.send(scan.page(Detail.VALUE, cursor).map(Answers::rows)));
     }
 
     /** Like {@link #scan}, but without the values, which the server does not read. */
     public Iterable<Key> keys(Scan scan) {
-        return () -> new Listing<>(cursor -> transport.call(
-                Call.get(scan.path(cursor, true), Call.JSON, timeout), answer -> Answers.keys(answer, scan.table())));
+        return () -> new Listing<>(cursor -> sender.call(scan.page(Detail.KEY, cursor).map(Answers::keys)));
     }
 
     /**
@@ -253,12 +262,8 @@ public final class BlockDbClient implements AutoCloseable {
      * requests.
      */
     public long count(Scan scan) {
-        long count = 0;
-        for (Long part : (Iterable<Long>) () -> new Listing<>(
-                cursor -> transport.call(Call.get(scan.countPath(cursor), Call.JSON, timeout), Answers::count))) {
-            count += part;
-        }
-        return count;
+        Iterable<Long> parts = () -> new Listing<>(cursor -> sender.call(scan.count(cursor).map(part -> new Page<>(List.of(part.count()), part.cursor()))));
+return StreamSupport.stream(parts.spliterator(), false).reduce(0L, Long::sum);
     }
 
     /**
@@ -266,13 +271,7 @@ public final class BlockDbClient implements AutoCloseable {
      * written. Pages are fetched as in {@link #scan}.
      */
     public Iterable<Revision> history(Key key) {
-        return () -> new Listing<>(cursor -> {
-            Call call = read(Paths.ofKey("/api/v1/history/", key).with("cursor", cursor));
-            return transport
-                    .found(call, answer -> Answers.history(answer, key))
-                    .await()
-                    .orElse(new Page<>(List.of(), null));
-        });
+        return () -> new Listing<>(cursor -> sender.call(EntryCalls.history(key.tableName(), key.bytes(), cursor, null).map(page -> Answers.page(page, Answers::revision)).orEmpty(ErrorCode.NOT_FOUND)).orElse(new Page<>(List.of(), null)));
     }
 
     /**
@@ -282,7 +281,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if the server refuses
      */
     public Watch watch(WatchRequest request) {
-        Watch watch = new Watch(transport, request, timeout, answerLengthMax, watches::remove);
+        Watch watch = new Watch(sender, request, watches::remove);
         watches.add(watch);
         try {
             watch.connected();
@@ -297,9 +296,14 @@ public final class BlockDbClient implements AutoCloseable {
         }
     }
 
+    /** Principals, tokens, erasures, backups, signing keys and the cluster. */
+    public Admin admin() {
+        return admin;
+    }
+
     /** The server's {@code /stats}: strings, numbers, booleans, lists, and maps of them. */
     public Map<String, Object> stats() {
-        return transport.call(Call.get("/stats", Call.JSON, timeout), Answers::fields);
+        return sender.call(AdminCalls.stats().map(Fields::asMap));
     }
 
     /**
@@ -310,8 +314,7 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public VerifyResult verify(Duration longest) {
         Checkpoint remembered = trusted == null ? null : trusted.remembered();
-        Call call = new Call("POST", "/verify", Bodies.verify(remembered), Call.JSON, null, Call.Repeat.READ, longest);
-        return transport.call(call, Answers::verified);
+return sender.call(AdminCalls.verify(VerifyScope.ALL, remembered).within(longest).map(Answers::verified));
     }
 
     // ---- Finding by content
@@ -328,26 +331,22 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if the search cannot be parsed, or needs more than {@link Find#scanLimit} entries
      */
     public Found findPage(Find find, @Nullable String cursor) {
-        return transport.call(read(find.path(cursor)), answer -> Answers.searched(answer, find.table()));
+        return sender.call(find.page(Detail.VALUE, cursor).map(page -> new Found(Answers.rows(page), page.index(), page.examined())));
     }
 
     /** Like {@link #find}, but without the values. */
     public Iterable<Key> keys(Find find) {
-        return () -> new Listing<>(cursor -> transport.call(
-                read(find.path(cursor).withFlag("keys_only", true)), answer -> Answers.keys(answer, find.table())));
+        return () -> new Listing<>(cursor -> sender.call(find.page(Detail.KEY, cursor).map(Answers::keys)));
     }
 
     /** The number of entries that a search finds. The server counts them. */
     public long count(Find find) {
-        return transport
-                .call(read(find.path(null).withFlag("count", true)), Answers::count)
-                .items()
-                .get(0);
+        return sender.call(find.count()).count();
     }
 
     /** The indexes of the tables that the caller may read. */
     public List<Index> indexes() {
-        return transport.call(read(Paths.of("/api/v1/indexes")), Answers::indexes);
+        return sender.call(AdminCalls.indexes()).stream().map(Answers::index).toList();
     }
 
     /**
@@ -358,7 +357,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if it exists with another declaration, or the table does not exist
      */
     public long createIndex(String table, String name, String fields) {
-        return writes.createIndex(table, name, fields, false);
+        return writes.entry(AdminCalls.createIndex(table, name, fields, false));
     }
 
     /**
@@ -368,7 +367,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException also if the table was ever written to
      */
     public long createUniqueIndex(String table, String name, String fields) {
-        return writes.createIndex(table, name, fields, true);
+        return writes.entry(AdminCalls.createIndex(table, name, fields, true));
     }
 
     /**
@@ -379,7 +378,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been deleted; the client does not repeat the call
      */
     public long deleteIndex(String table, String name) {
-        return writes.deleteIndex(table, name);
+        return writes.entry(AdminCalls.deleteIndex(table, name));
     }
 
     // ---- Proving
@@ -420,8 +419,7 @@ public final class BlockDbClient implements AutoCloseable {
     public ProvedReceipt receipt(LedgerId ledger, long sequence) {
         return trusted()
                 .receipt(ledger, sequence)
-                .orElseThrow(() -> new RefusedException(new Problem(
-                        404, true, "NotFound", "no entry " + sequence, List.of(), -1, null, -1, null, null)));
+                .orElseThrow(() -> new RefusedException(Problem.of(404, "NotFound", "no entry " + sequence)));
     }
 
     /**
@@ -493,12 +491,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if {@code from} is larger than {@code to}, or the ledger has fewer blocks
      */
     public GrowthProof consistency(long from, long to) {
-        return proofs.consistency(null, from, to);
+        return sender.call(ProofCalls.USUAL.consistency(from, to));
     }
 
     /** Like {@link #consistency(long, long)}, for the ledger of any shard. */
     public GrowthProof consistency(LedgerId ledger, long from, long to) {
-        return proofs.consistency(ledger, from, to);
+        return sender.call(proofs.of(ledger).consistency(from, to));
     }
 
     /**
@@ -506,7 +504,7 @@ public final class BlockDbClient implements AutoCloseable {
      * as trustworthy as the server.
      */
     public List<String> verifierKeys() {
-        return proofs.keys();
+        return admin.signingKeys().stream().map(key -> key.key().toString()).toList();
     }
 
     private TrustedDatabase trusted() {
@@ -517,27 +515,6 @@ public final class BlockDbClient implements AutoCloseable {
         return trusted;
     }
 
-    // ---- Sending
-
-    private Call read(Paths path) {
-        return Call.get(path.toString(), Call.JSON, timeout);
-    }
-
-    /** The write is done, so it does not fail because a further question about its ledger gets no answer. */
-    private CompletableFuture<Commit> checked(Commit commit) {
-        if (trusted == null) {
-            return CompletableFuture.completedFuture(commit);
-        }
-        return trusted.checkRelated(commit.ledgerId()).handle((related, failure) -> {
-            if (failure != null && Pending.unwrapped(failure) instanceof UnprovedException foreign) {
-                throw foreign;
-            }
-            return commit;
-        });
-    }
-
-    // ---- Closing
-
     /**
      * Ends calls in progress and watches, and frees the client's threads and connections. Later calls throw an
      * {@link IllegalStateException}.
@@ -545,6 +522,6 @@ public final class BlockDbClient implements AutoCloseable {
     @Override
     public void close() {
         List.copyOf(watches).forEach(Watch::close);
-        transport.close();
+        sender.close();
     }
 }

@@ -172,7 +172,7 @@ public final class BlockDbClientBuilder {
         if (tls != null) {
             http.sslContext(tls);
         }
-        Transport transport = new Transport(http.build(), urls, tokens, patience, answerLengthMax, timing);
-        return new BlockDbClient(transport, timeout, answerLengthMax, keys, store);
+        HttpTransport transport = new HttpTransport(http.build(), tokens, timeout, patience, answerLengthMax, timing);
+return new BlockDbClient(new Sender(urls, transport), keys, store);
     }
 }

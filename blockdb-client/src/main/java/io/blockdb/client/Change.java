@@ -1,6 +1,9 @@
 package io.blockdb.client;
 
+import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.ServerEvent;
+import io.blockdb.service.Entry;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,17 +45,12 @@ public record Change(
     }
 
     static Change of(ServerEvent event) {
-        Json json = Json.parse(StrictText.utf8(event.data()), "the event");
-        String author = json.textOrNull("author");
-        return new Change(
-                event.id(),
-                Answers.key(json.text("table"), json.bytes("key")),
-                Answers.isDeletion(json),
-                json.bytesOrNull("value"),
-                json.number("sequence_number"),
-                json.number("height"),
-                json.number("timestamp"),
-                author == null ? "" : author,
-                json.textOrNull("ledger_id"));
+        try {
+            EntryCalls.Watched watched = EntryCalls.watched(event);
+            Entry entry = watched.entry();
+            return new Change(event.id(), Answers.key(entry), Answers.isDeletion(entry), entry.revision().value(), entry.revision().sequence(), watched.height(), watched.timestamp(), watched.author(), entry.ledger().isEmpty() ? null : entry.ledger());
+        } catch (IOException | IllegalArgumentException e) {
+            throw new MalformedAnswerException(String.valueOf(e.getMessage()), e);
+        }
     }
 }

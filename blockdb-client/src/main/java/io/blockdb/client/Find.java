@@ -1,6 +1,9 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.Selection;
+import io.blockdb.service.Detail;
 import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;
@@ -13,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 public final class Find {
     private static final int PAGE_SIZE_MAX = 1000;
 
-    private final String table;
-    private final Map<String, String> parameters;
+    private final TableName table;
+    private final Map<String, Object> parameters;
 
-    private Find(String table, Map<String, String> parameters) {
+    private Find(TableName table, Map<String, Object> parameters) {
         this.table = table;
         this.parameters = parameters;
     }
@@ -27,7 +30,7 @@ public final class Find {
      * @throws IllegalArgumentException if the table's name is not valid
      */
     public static Find in(String table) {
-        return new Find(TableName.of(table).toString(), Map.of());
+        return new Find(TableName.of(table), Map.of());
     }
 
     /** A text in quotes, for a condition: {@code where("name = " + Find.quoted(input))}. */
@@ -78,18 +81,20 @@ public final class Find {
     }
 
     private Find with(String name, Object value) {
-        Map<String, String> changed = new TreeMap<>(parameters);
-        changed.put(name, value.toString());
+        Map<String, Object> changed = new TreeMap<>(parameters);
+        changed.put(name, value);
         return new Find(table, changed);
     }
 
-    String table() {
-        return table;
+    Call<Selection.Page> page(Detail detail, @Nullable String cursor) {
+        return selection().page(detail, parameters.get("at"), cursor, (Integer) parameters.get("limit"));
     }
 
-    Paths path(@Nullable String cursor) {
-        Paths path = Paths.of("/api/v1/find").with("table", table);
-        parameters.forEach(path::with);
-        return path.with("cursor", cursor).with("encoding", "base64");
+    Call<Selection.Page> count() {
+        return selection().count(parameters.get("at"), null);
+    }
+
+    private Selection selection() {
+        return Selection.find(table, (String) parameters.getOrDefault("where", ""), (String) parameters.getOrDefault("order", ""), (Long) parameters.get("scan_limit"));
     }
 }

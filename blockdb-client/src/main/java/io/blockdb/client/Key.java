@@ -69,4 +69,8 @@ public record Key(String table, byte[] bytes) {
             return table + "/0x" + HexFormat.of().formatHex(bytes);
         }
     }
+
+    TableName tableName() {
+        return TableName.of(table);
+    }
 }

@@ -1,5 +1,7 @@
 package io.blockdb.client;
 
+import io.blockdb.client.wire.Problem;
+import io.blockdb.service.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,17 @@ public final class RefusedException extends BlockDbClientException {
     /** Whether a condition of the batch does not hold: see {@link Batch#expect}. */
     public boolean isConditionFailed() {
         return "CONDITION_FAILED".equals(problem.reason());
+    }
+
+    /**
+     * Whether a transaction has failed because of other transactions, or because the server has aborted it. A new one may
+     * succeed.
+     */
+    public boolean isTransactionConflict() {
+        return isConditionFailed()
+                || problem.code() == ErrorCode.DEADLOCK
+                || problem.code() == ErrorCode.LOCKED
+                || problem.isTransactionAborted();
     }
 
     /** Whether another key has the same values in the fields of a unique index. */

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param timestamp the block's time, in microseconds since the Unix epoch
  * @param expiresAt when it expires, in microseconds since the Unix epoch; 0 = never
  * @param erasureSequence sequence number of the entry that erased the value; -1 if it was not erased
+ * @param author the id of the principal who wrote it; empty if none was recorded, or if the server is too old to say
+ * @param authorName the name of that principal; null if there is none, or if the caller may not see it
  */
 public record Revision(
         Key key,
@@ -27,7 +29,14 @@ public record Revision(
         Hash blockHash,
         long timestamp,
         long expiresAt,
-        long erasureSequence) {
+        long erasureSequence,
+        String author,
+        @Nullable String authorName) {
+    /** A revision without an author. */
+    public Revision(Key key, boolean deletion, byte @Nullable [] value, long sequence, long height, Hash blockHash, long timestamp, long expiresAt, long erasureSequence) {
+        this(key, deletion, value, sequence, height, blockHash, timestamp, expiresAt, erasureSequence, "", null);
+    }
+
     /**
      * The value decoded from UTF-8.
      *

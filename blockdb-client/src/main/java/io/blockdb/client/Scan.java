@@ -1,6 +1,11 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.Selection;
+import io.blockdb.db.KeyRange;
+import io.blockdb.service.Detail;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param at height of the block whose state is read; null for the newest state
  * @param reverse whether the last key comes first
  * @param pageSize how many rows one request returns, 1 to 1,000
- * @param cut with shards, the cut whose state is read; it takes the place of {@code at}
+ * @param cut the cut of shards or the time whose state is read; it takes the place of {@code at}
  */
 public record Scan(
         String table,
@@ -88,6 +93,11 @@ public record Scan(
         return new Scan(table, prefix, from, to, null, reverse, pageSize, earlier);
     }
 
+    /** Reads the state of a past time. */
+    public Scan at(Instant time) {
+        return at(time.toString());
+    }
+
     /** Returns the last key first. */
     public Scan reversed() {
         return new Scan(table, prefix, from, to, at, true, pageSize, cut);
@@ -98,35 +108,20 @@ public record Scan(
         return new Scan(table, prefix, from, to, at, reverse, rows, cut);
     }
 
-    /** The path of a page of keys and values. */
-    String path(@Nullable String cursor) {
-        return path(cursor, false);
+    Call<Selection.Page> page(Detail detail, @Nullable String cursor) {
+        return Selection.scan(TableName.of(table), range(), reverse, false).page(detail, moment(), cursor, pageSize);
     }
 
-    /** The path of a page, with values or only with keys. */
-    String path(@Nullable String cursor, boolean keysOnly) {
-        return range().withFlag("reverse", reverse)
-                .with("limit", pageSize)
-                .with("cursor", cursor)
-                .withFlag("keys_only", keysOnly)
-                .with("encoding", "base64")
-                .toString();
+    Call<Selection.Page> count(@Nullable String cursor) {
+        return Selection.scan(TableName.of(table), range(), false, false).count(moment(), cursor);
     }
 
-    /** The path of a request that counts the keys, starting at a cursor. */
-    String countPath(@Nullable String cursor) {
-        return range().withFlag("count", true)
-                .with("cursor", cursor)
-                .with("encoding", "base64")
-                .toString();
+    KeyRange range() {
+        return prefix == null ? KeyRange.between(from, to) : KeyRange.prefix(prefix);
     }
 
-    private Paths range() {
-        return Paths.of("/api/v1/scan")
-                .with("table", table)
-                .withBytes("prefix", prefix)
-                .withBytes("from", from)
-                .withBytes("to", to)
-                .with("at", cut == null ? at : cut);
+    @Nullable
+    Object moment() {
+        return cut == null ? at : cut;
     }
 }

@@ -1,56 +1,29 @@
 package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.proof.Bundle;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches proofs and keys. It proves nothing; {@link TrustedDatabase} does. A null ledger is the only one, or shard 0.
  *
- * <p>Threading: any thread.
+ * @param cosigns whether to ask for the signatures of all members that hold a ledger
  */
-final class ServedProofs {
-    private static final Key LAYOUT = Key.of(ShardLayout.TABLE.toString(), ShardLayout.KEY);
-
-    private final Transport transport;
-    private final Duration timeout;
-    private final boolean cosigned;
-
-    /** @param cosigned whether to ask for the signatures of all members that hold a ledger */
-    ServedProofs(Transport transport, Duration timeout, boolean cosigned) {
-        this.transport = transport;
-        this.timeout = timeout;
-        this.cosigned = cosigned;
-    }
-
+record ServedProofs(Sender sender, boolean cosigns) {
     ServedProofs cosigned() {
-        return new ServedProofs(transport, timeout, true);
+        return new ServedProofs(sender, true);
     }
 
-    private Call signed(Paths path, String accept) {
-        return Call.get(path.withFlag("cosigned", cosigned).toString(), accept, timeout);
-    }
-
-    static Paths ofKey(Key key) {
-        return Paths.ofKey("/api/v1/receipt/", key);
-    }
-
-    Optional<Receipt> receipt(Paths path) {
-        return transport.found(signed(path, Call.JSON), Answers::receipt).await();
-    }
-
-    /** The receipt of the layout; empty without shards. A release without shards forbids the question to most callers. */
-    Pending<Optional<Receipt>> layoutReceipt() {
-        return transport.found(signed(ofKey(LAYOUT), Call.JSON), Answers::receipt, Set.of("NotFound", "Forbidden"));
+    ProofCalls of(@Nullable LedgerId ledger) {
+        return new ProofCalls(ledger, cosigns);
     }
 
     static ShardLayout layout(Receipt receipt) {
@@ -61,47 +34,25 @@ final class ServedProofs {
         }
     }
 
-    Bundle bundle(String transaction) {
-        return transport.call(
-                signed(Paths.of("/api/v1/tx/" + Paths.encoded(transaction) + "/receipt"), Call.JSON), Answers::bundle);
-    }
-
-    GrowthProof consistency(@Nullable LedgerId ledger, long from, long to) {
-        Paths path = Paths.of("/api/v1/ledger/consistency")
-                .with("from", from)
-                .with("to", to)
-                .with("ledger", ledger);
-        return transport.call(Call.get(path.toString(), Call.JSON, timeout), Answers::growth);
-    }
-
-    /** The verifier keys of all ledgers. */
-    List<String> keys() {
-        return layoutReceipt()
-                .await()
+    /** Asks each ledger for a list, and joins the lists. */
+    <T> List<T> ofEachLedger(Function<@Nullable LedgerId, Call<List<T>>> question) {
+        return sender.call(of(null).layout())
                 .map(receipt -> layout(receipt).ledgers().stream()
-                        .flatMap(ledger -> keys(ledger).stream())
+                        .flatMap(ledger -> sender.call(question.apply(ledger)).stream())
                         .toList())
-                .orElseGet(() -> keys(null));
-    }
-
-    private List<String> keys(@Nullable LedgerId ledger) {
-        Paths path = Paths.of("/api/v1/ledger/keys").with("ledger", ledger);
-        return transport.call(Call.get(path.toString(), Call.TEXT, timeout), Answers::lines);
+                .orElseGet(() -> sender.call(question.apply(null)));
     }
 
     TrustedLedger.Source source(@Nullable LedgerId ledger) {
         return new TrustedLedger.Source() {
             @Override
             public Checkpoint checkpoint(long atLeast) {
-                Paths path = Paths.of("/api/v1/ledger/checkpoint")
-                        .with("at_least", atLeast == 0 ? null : atLeast)
-                        .with("ledger", ledger);
-                return transport.call(signed(path, Call.TEXT), Answers::checkpoint);
+                return sender.call(of(ledger).checkpoint(atLeast));
             }
 
             @Override
             public GrowthProof growth(long from, long to) {
-                return consistency(ledger, from, to);
+                return sender.call(of(ledger).consistency(from, to));
             }
         };
     }

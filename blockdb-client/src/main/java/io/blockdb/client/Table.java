@@ -26,15 +26,5 @@ public record Table(String name, Policy policy, boolean erasable) {
         public String toString() {
             return text;
         }
-
-        static Policy parse(String text) {
-            for (Policy policy : values()) {
-                if (policy.text.equals(text)) {
-                    return policy;
-                }
-            }
-            throw new MalformedAnswerException(
-                    "a table has the policy '" + text + "', which this client does not know");
-        }
     }
 }

@@ -2,6 +2,8 @@ package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Checkpoint;
@@ -11,6 +13,7 @@ import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.service.ErrorCode;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -65,7 +68,7 @@ final class TrustedDatabase {
         if (related.contains(answered)) {
             return CompletableFuture.completedFuture(answered);
         }
-        return server.layoutReceipt().thenAccept(receipt -> {
+        return server.sender().start(errand -> errand.send(ProofCalls.USUAL.layout())).thenAccept(receipt -> {
             List<LedgerId> named =
                     receipt.map(each -> ServedProofs.layout(each).ledgers()).orElse(List.of());
             if (!named.contains(answered) || !named.containsAll(given.ledgers())) {
@@ -91,7 +94,7 @@ final class TrustedDatabase {
 
     /** The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards. */
     private Ledgers learn(ServedProofs from) {
-        Receipt receipt = from.layoutReceipt().await().orElse(null);
+        Receipt receipt = server.sender().call(from.of(null).layout()).orElse(null);
         if (receipt == null) {
             if (given.ledgers().size() > 1) {
                 throw anotherDatabase("the server has no shards");
@@ -163,7 +166,7 @@ final class TrustedDatabase {
     Optional<ProvedReceipt> receipt(Key key, @Nullable Long sequence) {
         return receipt(
                 ledgers().of(TableName.of(key.table()), key.bytes()),
-                () -> ServedProofs.ofKey(key).with("sequence", sequence),
+                from -> from.of(null).receipt(key.tableName(), key.bytes(), sequence),
                 receipt -> receipt.table().equals(key.table())
                         && Arrays.equals(receipt.key(), key.bytes())
                         && (sequence == null || receipt.sequence() == sequence));
@@ -173,17 +176,15 @@ final class TrustedDatabase {
         LedgerId named = id.equals(ledgers().first()) ? null : id;
         return receipt(
                 id,
-                () -> Paths.of("/api/v1/ledger/receipt")
-                        .with("sequence", sequence)
-                        .with("ledger", named),
+                from -> from.of(named).receipt(sequence),
                 receipt -> receipt.sequence() == sequence);
     }
 
-    private Optional<ProvedReceipt> receipt(LedgerId id, Supplier<Paths> path, Predicate<Receipt> wanted) {
+    private Optional<ProvedReceipt> receipt(LedgerId id, Function<ServedProofs, Call<Receipt>> call, Predicate<Receipt> wanted) {
         Function<ServedProofs, Optional<ProvedReceipt>> proof = from -> {
             TrustedLedger ledger = ledger(id, from);
             Checkpoint before = ledger.remembered();
-            return from.receipt(path.get()).map(receipt -> {
+            return server.sender().call(call.apply(from).orEmpty(ErrorCode.NOT_FOUND)).map(receipt -> {
                 if (!wanted.test(receipt)) {
                     throw new UnprovedException(
                             "the receipt is for a different entry than the one requested", receipt.toJson(), null);
@@ -215,7 +216,7 @@ final class TrustedDatabase {
 
     ProvedBundle bundle(String transaction) {
         Keyring keys = ledgers().keys();
-        ProvedBundle proved = cosignedIfNeeded(from -> verified(from.bundle(transaction), keys));
+        ProvedBundle proved = cosignedIfNeeded(from -> verified(server.sender().call(from.of(null).bundle(transaction)), keys));
         Bundle bundle = proved.bundle();
         if (!proved.transaction().id().equals(transaction)) {
             throw new UnprovedException(

@@ -1,13 +1,12 @@
 package io.blockdb.client;
 
+import io.blockdb.client.wire.Problem;
 import io.blockdb.client.wire.ServerEvent;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodySubscribers;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -38,11 +37,9 @@ import org.jspecify.annotations.Nullable;
 public final class Watch implements AutoCloseable {
     private static final Duration FOR_EVER = Duration.ofDays(365_000);
 
-    private final Transport transport;
+    private final Sender sender;
+    private final HttpTransport transport;
     private final WatchRequest request;
-    private final String path;
-    private final Duration connecting;
-    private final int eventLengthMax;
     private final Backoff backoff;
     private final Consumer<Watch> whenClosed;
     /** The last delivered sequence number, by {@link Change#ledgerId}. */
@@ -64,23 +61,16 @@ public final class Watch implements AutoCloseable {
     /**
      * A watch that is not connected yet.
      *
-     * @param connecting the longest time until the answer starts
      * @param whenClosed called when the watch is closed
      */
-    Watch(
-            Transport transport,
-            WatchRequest request,
-            Duration connecting,
-            int eventLengthMax,
-            Consumer<Watch> whenClosed) {
-        this.transport = transport;
+    Watch(Sender sender, WatchRequest request, Consumer<Watch> whenClosed) {
+        sender.checkOpen();
+        this.sender = sender;
+        this.transport = sender.transport();
         this.request = request;
-        this.path = request.path();
-        this.connecting = connecting;
-        this.eventLengthMax = eventLengthMax;
         this.whenClosed = whenClosed;
         this.lastEventId = request.lastEventId();
-        this.backoff = new Backoff(transport.timing(), transport.patience());
+        this.backoff = transport.patience();
         this.lastHeard = transport.timing().nanoTime();
     }
 
@@ -148,7 +138,10 @@ public final class Watch implements AutoCloseable {
         lastHeard = transport.timing().nanoTime();
         switch (event.type()) {
             case ServerEvent.PLACE -> lastEventId = event.id();
-            case "error" -> cut(event);
+            case "error" -> {
+disconnect();
+refused(Problem.of(event));
+}
             case "entry" -> {
                 Change change = Change.of(event);
                 if (!event.id().isEmpty()) {
@@ -167,15 +160,6 @@ public final class Watch implements AutoCloseable {
         return null;
     }
 
-    /** Handles an error event, with which the server ends the stream. */
-    private void cut(ServerEvent event) throws InterruptedException {
-        byte[] body = event.data().getBytes(StandardCharsets.UTF_8);
-        Long status = Json.parse(body, "the error event").numberOrNull("status");
-        Problem problem = Problem.of(new Answer(status == null ? 500 : (int) Math.min(status, 599), body, null));
-        disconnect();
-        refused(problem);
-    }
-
     private void checkHeard(EventStream open) throws IOException {
         long now = transport.timing().nanoTime();
         if (open.wasHeardOf()) {
@@ -192,11 +176,11 @@ public final class Watch implements AutoCloseable {
         EventStream open = stream;
         while (open == null) {
             checkOpen();
-            URI base = transport.base();
+            URI base = sender.connection().server();
             try {
                 open = connect(base);
             } catch (IOException e) {
-                transport.avoid(base);
+                sender.connection().avoid(base);
                 pause(null, new UnreachableException("watching at " + base + ": " + e, e));
             }
         }
@@ -204,10 +188,8 @@ public final class Watch implements AutoCloseable {
     }
 
     private @Nullable EventStream connect(URI base) throws IOException, InterruptedException {
-        CompletableFuture<HttpResponse<Opened>> opening = transport.stream(
-                base,
-                path,
-                lastEventId,
+        int eventLengthMax = transport.answerLengthMax();
+CompletableFuture<HttpResponse<Opened>> opening = transport.send(base, request.resuming(lastEventId), transport.token(),
                 answer -> answer.statusCode() == 200
                         ? BodySubscribers.mapping(
                                 new EventStream(eventLengthMax), events -> new Opened(events, new byte[0]))
@@ -215,10 +197,8 @@ public final class Watch implements AutoCloseable {
         HttpResponse<Opened> response = answered(opening);
         EventStream opened = response.body().stream();
         if (opened == null) {
-            Duration retryAfter = Answer.retryAfter(
-                    response.headers().firstValue("Retry-After").orElse(null), Instant.now());
-            transport.avoid(base);
-            refused(Problem.of(new Answer(response.statusCode(), response.body().refusal(), retryAfter)));
+            sender.connection().avoid(base);
+            refused(Problem.of(HttpTransport.answer(response, response.body().refusal())));
             return null;
         }
         String type = response.headers().firstValue("Content-Type").orElse("none");
@@ -238,13 +218,13 @@ public final class Watch implements AutoCloseable {
     private HttpResponse<Opened> answered(CompletableFuture<HttpResponse<Opened>> opening)
             throws IOException, InterruptedException {
         try {
-            return opening.get(connecting.toNanos(), TimeUnit.NANOSECONDS);
+            return opening.get(transport.timeout().toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             opening.cancel(true);
             throw e;
         } catch (TimeoutException e) {
             opening.cancel(true);
-            throw new IOException("no answer within " + connecting.toMillis() + " ms", e);
+            throw new IOException("no answer within " + transport.timeout().toMillis() + " ms", e);
         } catch (ExecutionException e) {
             throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
         }
@@ -253,10 +233,10 @@ public final class Watch implements AutoCloseable {
     /** Waits if another attempt is worthwhile, otherwise throws. */
     private void refused(Problem problem) throws InterruptedException {
         RefusedException refusal = new RefusedException(problem);
-        switch (problem.status()) {
-            case 408, 429, 502, 503, 504 -> pause(problem.retryAfter(), refusal);
-            default -> throw refusal;
-        }
+        if (!problem.isPassing()) {
+throw refusal;
+}
+pause(problem.retryAfter(), refusal);
     }
 
     private void pause(@Nullable Duration atLeast, BlockDbClientException reason) throws InterruptedException {
@@ -280,7 +260,7 @@ public final class Watch implements AutoCloseable {
     }
 
     private void checkOpen() {
-        if (closed || transport.isClosed()) {
+        if (closed || sender.isClosed()) {
             throw new IllegalStateException("the watch is closed");
         }
     }

@@ -1,6 +1,8 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.Request;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -95,15 +97,7 @@ public record WatchRequest(
         return new WatchRequest(table, key, prefix, from, lastEventId, values, longest, ledgerId);
     }
 
-    String path() {
-        return Paths.of("/api/v1/watch")
-                .with("table", table)
-                .withBytes("key", key)
-                .withBytes("prefix", prefix)
-                .with("ledger", ledgerId)
-                .with("from", from)
-                .withFlag("values", values)
-                .with("encoding", "base64")
-                .toString();
+    Request resuming(@Nullable String eventId) {
+        return EntryCalls.watch(table, key, prefix, ledgerId, from, values, eventId);
     }
 }

@@ -1,10 +1,9 @@
 /**
  * A client of BlockDB's server: {@link io.blockdb.client.BlockDbClient} is the entry point.
  *
- * <p>Three layers, each of which uses only those above it: values and requests ({@code Key}, {@code Batch},
- * {@code Commit}) and their JSON ({@code Json}, {@code Answers}); {@code Transport}, which sends a request and repeats
- * it if that is safe; {@code TrustedLedger}, which checks signed data against the history seen before. From the engine,
- * only {@code io.blockdb.base} and {@code io.blockdb.proof} are used.
+ * <p>{@code client.wire} builds requests, parses answers and decides what is repeated. {@code Sender} runs its calls
+ * over {@code java.net.http}. {@code TrustedLedger} checks signed data against the history seen before. From the engine,
+ * the client uses only types that need nothing but the JDK.
  */
 @NullMarked
 package io.blockdb.client;

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.blockdb.client.wire.Answer;
+import io.blockdb.service.Detail;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -51,8 +53,8 @@ class RequestsTest {
     void scansAndWatches() {
         Scan scan = Scan.of("t").from(VALUE).to(new byte[] {2}).at(7).reversed().pageSize(3);
         assertEquals(
-                "/api/v1/scan?table=t&from=AQ%3D%3D&to=Ag%3D%3D&at=7&reverse=true&limit=3&cursor=c%26d&encoding=base64",
-                scan.path("c&d"));
+                "/api/v1/scan?table=t&encoding=base64&from=AQ%3D%3D&to=Ag%3D%3D&reverse=true&cursor=c%26d&limit=3",
+                scan.page(Detail.VALUE, "c&d").request().path());
         refused(() -> scan.prefix("x"));
         refused(() -> Scan.of("t").pageSize(0));
         refused(() -> Scan.of("t").pageSize(1001));
@@ -61,7 +63,7 @@ class RequestsTest {
         refused(() -> WatchRequest.of("t").silenceMax(Duration.ZERO));
         assertEquals(
                 "/api/v1/watch?table=a%20%2A%2B&values=true&encoding=base64",
-                WatchRequest.of("a *+").path());
+                WatchRequest.of("a *+").resuming(null).path());
     }
 
     @Test

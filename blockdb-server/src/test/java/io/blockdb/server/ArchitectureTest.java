@@ -80,6 +80,7 @@ class ArchitectureTest {
             "io.blockdb.base",
             "io.blockdb.proof",
             "io.blockdb.service",
+            "io.blockdb.tls",
             "io.blockdb.db");
 
     @Test

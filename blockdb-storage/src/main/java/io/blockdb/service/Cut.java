@@ -25,6 +25,11 @@ public record Cut(List<Long> heights) {
                 : null;
     }
 
+    /** Whether it is the moment of several ledgers. */
+    public boolean hasShards() {
+        return heights.size() > 1;
+    }
+
     /** The height of one shard. */
     public long height(int shard) {
         return heights.get(shard);

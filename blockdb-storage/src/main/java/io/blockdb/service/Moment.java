@@ -1,11 +1,14 @@
 package io.blockdb.service;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +27,35 @@ public interface Moment {
     /** The newest entry of a key, or null if the key is absent. A key whose value was erased is not absent. */
     @Nullable
     Entry get(TableName table, byte[] key, Detail detail) throws IOException;
+
+    /**
+     * As {@link #get} for many keys of a table, without blocks and authors.
+     *
+     * @param keys sorted as unsigned bytes, without duplicates
+     */
+    default List<@Nullable Revision> getAll(TableName table, List<byte[]> keys) throws IOException {
+        List<@Nullable Revision> all = new ArrayList<>(keys.size());
+        for (byte[] key : keys) {
+            Entry entry = get(table, key, Detail.VALUE);
+            all.add(entry == null ? null : entry.revision());
+        }
+        return all;
+    }
+
+    /**
+     * The number of present keys in a range.
+     *
+     * @param goingOn called regularly; an exception that it throws ends the counting
+     */
+    default long count(TableName table, KeyRange range, Runnable goingOn) throws IOException {
+        long count = 0;
+        try (Entries keys = scan(Scan.of(table, range, Detail.KEY))) {
+            for (; keys.next(); count++) {
+                goingOn.run();
+            }
+        }
+        return count;
+    }
 
     /** The present keys of a range. The caller closes the result. */
     Entries scan(Scan scan) throws IOException;

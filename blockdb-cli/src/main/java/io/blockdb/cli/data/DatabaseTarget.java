@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.TablePolicies;
 import io.blockdb.cli.database.Database;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -24,7 +25,7 @@ final class DatabaseTarget implements ImportTarget {
     @Override
     public boolean create(TableLine table) throws IOException {
         policies.forget();
-        return !db.createTable(table.table(), table.policy(), table.erasable()).existing();
+        return !db.define(new Operation.CreateTable(table.table(), table.policy(), table.erasable())).existing();
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.At;
+import io.blockdb.cli.AtOption;
 import io.blockdb.cli.Attached;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.EmbeddedDatabase;
@@ -10,7 +10,6 @@ import io.blockdb.cli.KeyRangeOptions;
 import io.blockdb.cli.TableOption;
 import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.Moment;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
@@ -20,6 +19,8 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.KeyRange;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Moment;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -74,9 +75,9 @@ public final class ExportCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = At.Text.class,
+            converter = AtOption.Text.class,
             description = "Export the tables as they were at this height, time, or cut of shards.")
-    private @Nullable At at;
+    private @Nullable AtOption at;
 
     @Option(
             names = "--format",
@@ -160,7 +161,7 @@ public final class ExportCommand extends BaseCommand {
                 });
                 target.complete();
             }
-            long behind = database.now().height() + 1 - checkpoint.treeSize();
+            long behind = database.height() + 1 - checkpoint.treeSize();
             if (behind > 0) {
                 messages()
                         .note(Counts.format(behind, "block") + " left out because the checkpoint does not cover "
@@ -179,7 +180,7 @@ public final class ExportCommand extends BaseCommand {
 
     private int export(Database db, @Nullable TableName only, KeyRange range, ExportTarget target, ExportRows rows)
             throws IOException {
-        Moment snapshot = At.of(db, at);
+        Moment snapshot = AtOption.of(db, at);
         boolean shown = !file.equals("-") || !session().streams().outIsTerminal();
         Exporter exporter;
         try (ProgressBar bar = new ProgressBar(session(), "Exporting", shown)) {
@@ -202,15 +203,15 @@ public final class ExportCommand extends BaseCommand {
                                     Counts.format(exporter.erased(), "key"),
                                     exporter.erased() == 1 ? "value was" : "values were"));
         }
-        String cut = snapshot.cut();
+        Cut cut = snapshot.cut();
         if (!file.equals("-")) {
             out().line("Exported %s of %s as of %s to %s"
                     .formatted(
                             Counts.format(exporter.rows(), "key"),
                             Counts.format(exporter.tables(), "table"),
-                            cut == null ? "block " + Counts.format(snapshot.height()) : "cut " + cut,
+                            cut.hasShards() ? "cut " + cut : "block " + Counts.format(cut.height(0)),
                             Text.printable(file)));
-        } else if (cut != null) {
+        } else if (cut.hasShards()) {
             messages().note("exported all shards as of cut " + cut);
         }
         return ExitCode.DONE;
@@ -218,7 +219,7 @@ public final class ExportCommand extends BaseCommand {
 
     private boolean indexed(Moment snapshot) throws IOException {
         try {
-            snapshot.tables();
+            snapshot.tables(false);
             return true;
         } catch (IndexBehindException e) {
             messages().note("the index is missing or far behind, so the ledger is read instead");

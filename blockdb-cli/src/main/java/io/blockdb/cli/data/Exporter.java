@@ -1,8 +1,6 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Entries;
-import io.blockdb.cli.database.Moment;
 import io.blockdb.cli.doctor.LedgerSurvey;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ProgressBar;
@@ -11,6 +9,10 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.LedgerEntries;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -62,15 +64,15 @@ public final class Exporter {
 
     /** Reads the index. The entries of each table are in the order of their keys. */
     public void fromIndex() throws IOException {
-        List<TableInfo> infos = snapshot.tables().stream()
+        List<TableInfo> infos = snapshot.tables(false).stream().map(Moment.Table::info)
                 .filter(info -> only == null || info.name().equals(only))
                 .toList();
         begin(infos);
         for (TableInfo info : infos) {
             byte[] name = ExportRows.utf8(info.name());
-            try (Entries entries = snapshot.entries(info.name(), range, false)) {
+            try (Entries entries = snapshot.scan(Scan.of(info.name(), range, Detail.VALUE))) {
                 while (entries.next()) {
-                    Revision revision = entries.revision();
+                    Revision revision = entries.entry().revision();
                     write(name, revision.key(), revision.value(), revision.expiresAt());
                 }
             }
@@ -79,9 +81,9 @@ public final class Exporter {
 
     /** Reads the ledger. The entries are in the order in which they were written. */
     void fromLedger(BlockDb db) throws IOException {
-        LedgerSurvey survey = LedgerSurvey.of(db, snapshot.sequence());
+        LedgerSurvey survey = LedgerSurvey.of(db, snapshot.entries());
         begin(survey.tables(only));
-        try (LedgerEntries entries = db.ledgerEntries(snapshot.sequence())) {
+        try (LedgerEntries entries = db.ledgerEntries(snapshot.entries())) {
             while (entries.next()) {
                 if ((only == null || entries.table().equals(only))
                         && range.contains(entries.key())

@@ -3,10 +3,13 @@ package io.blockdb.cli.data;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.Entries;
-import io.blockdb.cli.database.Moment;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
+import io.blockdb.service.At;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -21,7 +24,6 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +78,7 @@ public final class ImportJournal {
     /** The entry for an id, and the ledger that has it. */
     private record Id(Moment ledger, Revision entry) {
         long timestamp() throws IOException {
-            return ledger.history(REQUESTS, entry.key(), true)
+            return Database.history(ledger, REQUESTS, entry.key())
                     .get(0)
                     .requirePlace()
                     .timestamp();
@@ -171,7 +173,7 @@ public final class ImportJournal {
         if (db.spansShards()) {
             long begin = oldest.timestamp();
             return new Written.InShards(
-                    Objects.requireNonNull(db.atTime(begin - 1).cut()), begin, newest.timestamp());
+                    db.read(At.NOW.time(begin - 1)).cut(), begin, newest.timestamp());
         }
         // The entry for the id is the last one of its batch.
         return new Written.InLedger(
@@ -184,9 +186,9 @@ public final class ImportJournal {
         byte[] key = (db.author() + "\0" + prefix + begin).getBytes(StandardCharsets.UTF_8);
         List<Id> found = new ArrayList<>();
         for (Moment ledger : db.eachLedger()) {
-            try (Entries ids = ledger.withExpired().entries(REQUESTS, KeyRange.prefix(key), newest)) {
+            try (Entries ids = ledger.scan(new Scan(REQUESTS, KeyRange.prefix(key), Detail.VALUE, newest, true, 1))) {
                 if (ids.next()) {
-                    found.add(new Id(ledger, ids.revision()));
+                    found.add(new Id(ledger, ids.entry().revision()));
                 }
             }
         }

@@ -3,9 +3,8 @@ package io.blockdb.cli.data;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.NewestRevisions;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.Entries;
-import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.output.Text;
+import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.RefusedException;
@@ -13,6 +12,9 @@ import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Scan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -208,9 +210,9 @@ final class Rehearsal implements ImportTarget {
 
     private void readClaims(TableName table) throws IOException {
         if (db != null && !unreadable.contains(table) && claimsRead.add(table)) {
-            try (Entries entries = db.now().entries(table, KeyRange.all(), false)) {
+            try (Entries entries = db.now().scan(Scan.of(table, KeyRange.all(), Detail.VALUE))) {
                 while (entries.next()) {
-                    claims.remember(table, entries.key(), entries.revision().value());
+                    claims.remember(table, entries.key(), entries.entry().revision().value());
                 }
             }
         }

@@ -3,6 +3,8 @@ package io.blockdb.cli.data;
 import io.blockdb.cli.NewestRevisions;
 import io.blockdb.cli.database.Database;
 import io.blockdb.db.Commit;
+import io.blockdb.service.At;
+import io.blockdb.service.Cut;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.List;
@@ -12,7 +14,7 @@ import java.util.Objects;
 sealed interface Written {
     /** For a run that begins now. */
     static Written nothing(Database db) throws IOException {
-        return db.spansShards() ? new InShards(Objects.requireNonNull(db.now().cut()), 0, -1) : new InLedger(0, -1);
+        return db.spansShards() ? new InShards(db.now().cut(), 0, -1) : new InLedger(0, -1);
     }
 
     /** Adds the entries of the next batch. */
@@ -56,7 +58,7 @@ sealed interface Written {
      * @param first the time of the first batch
      * @param last the time of the last batch, or -1
      */
-    record InShards(String before, long first, long last) implements Written {
+    record InShards(Cut before, long first, long last) implements Written {
         @Override
         public Written and(Commit commit) {
             return new InShards(before, last < 0 ? commit.timestamp() : first, Math.max(last, commit.timestamp()));
@@ -71,7 +73,7 @@ sealed interface Written {
         public List<Boolean> contains(Database db, List<OperationLine> stored) throws IOException {
             return last < 0
                     ? Collections.nCopies(stored.size(), false)
-                    : NewestRevisions.of(db.atCut(before), stored).stream()
+                    : NewestRevisions.of(db.read(At.NOW.cut(before)), stored).stream()
                             .map(Objects::isNull)
                             .toList();
         }

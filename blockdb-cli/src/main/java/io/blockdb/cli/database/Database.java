@@ -9,18 +9,23 @@ import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Operation;
 import io.blockdb.db.TableInfo;
-import io.blockdb.db.TablePolicy;
-import io.blockdb.db.TableSize;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.service.At;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +38,14 @@ public interface Database {
     /** The author that is recorded with writes; empty if none is. */
     String author() throws IOException;
 
+    /** The entries and tables, for reading. */
+    Store store() throws IOException;
+
+    /** The same, for writing. */
+    default Store writable() throws IOException {
+        return store();
+    }
+
     // ---- Writing
 
     /**
@@ -40,22 +53,19 @@ public interface Database {
      *
      * @throws io.blockdb.db.RefusedException if the rules refuse it; nothing was written
      */
-    Commit write(WriteBatch batch) throws IOException;
+    default Commit write(WriteBatch batch) throws IOException {
+        return Task.await(writable().write(batch, Runnable::run)).commit();
+    }
 
-    /** Begins a transaction. */
-    OpenTransaction begin() throws IOException;
+    /** As {@link Store#define}. */
+    default Commit define(Operation definition) throws IOException {
+        return writable().define(definition, "");
+    }
 
-    /**
-     * Returns when an entry that is written now expires, in microseconds since the Unix epoch. Its lifetime counts from
-     * the database's clock or its newest block, whichever is later. May be called from any thread.
-     */
-    long expiryAfter(Duration lifetime) throws IOException;
-
-    /** Creates a table. Creating it again in the same way changes nothing. */
-    Commit createTable(TableName table, TablePolicy policy, boolean erasable) throws IOException;
-
-    /** Switches whether values written to a table from now on can be erased. */
-    Commit alterTable(TableName table, boolean erasable) throws IOException;
+    /** As {@link Store#expiryAfter}. May be called from any thread. */
+    default long expiryAfter(Duration lifetime) throws IOException {
+        return store().expiryAfter(lifetime);
+    }
 
     /**
      * Erases the value of one entry, and returns when its bytes are gone from the ledger.
@@ -73,16 +83,8 @@ public interface Database {
     /** The principals who may use the database over a network. */
     Accounts accounts() throws IOException;
 
-    /**
-     * Declares an index.
-     *
-     * @param progress receives how much of it is built, if this returns only when it is whole
-     */
-    Commit createIndex(TableName table, String name, String fields, boolean unique, CopyProgress progress)
-            throws IOException;
-
-    /** Deletes an index. */
-    Commit deleteIndex(TableName table, String name) throws IOException;
+    /** Builds the declared indexes, unless a server does that in the background. */
+    default void buildIndexes(CopyProgress progress) throws IOException {}
 
     /** The declared indexes, sorted by table and name. */
     List<IndexInfo> indexes() throws IOException;
@@ -90,34 +92,29 @@ public interface Database {
     // ---- Reading
 
     /** The height of the newest block, or -1 if there is none. */
-    long height() throws IOException;
+    default long height() throws IOException {
+        return read(At.NOW).cut().height(0);
+    }
 
-    /** The database as it is now. */
-    Moment now() throws IOException;
-
-    /**
-     * The database as it was after the block of a height.
-     *
-     * @throws IllegalArgumentException if there is no such block
-     */
-    Moment at(long height) throws IOException;
+    /** The database as it is now, or as an open transaction sees it. */
+    default Moment now() throws IOException {
+        return read(At.NOW);
+    }
 
     /**
-     * The database as it was at a time.
+     * The database at a moment.
      *
-     * @param micros in microseconds since the Unix epoch
-     * @throws IllegalArgumentException if the time is in the future, or before the first block
+     * @throws IllegalArgumentException if there is no such moment
      */
-    Moment atTime(long micros) throws IOException;
+    default Moment read(At at) throws IOException {
+        return Task.await(store().read(at));
+    }
 
-    /**
-     * The database as it was at a {@link Moment#cut}.
-     *
-     * @throws IllegalArgumentException if there is no such cut
-     */
-    default Moment atCut(String cut) throws IOException {
-        throw new IllegalArgumentException(
-                "'" + cut + "' is a cut of several shards, but this is one ledger; give a height");
+    /** Every revision of a key, the newest first, including deletes and expired revisions. */
+    static List<Entry> history(Moment moment, TableName table, byte[] key) throws IOException {
+        List<Entry> all = new ArrayList<>(moment.history(table, key, 0, Integer.MAX_VALUE, Long.MAX_VALUE).revisions());
+        Collections.reverse(all);
+        return all;
     }
 
     /** Whether the keys are spread over several ledgers. */
@@ -137,10 +134,9 @@ public interface Database {
     default void requireWhole() throws IOException {}
 
     /** The tables, sorted by name. */
-    List<TableInfo> tables() throws IOException;
-
-    /** The approximate size of each table. Tables of unknown size are left out. */
-    Map<TableName, TableSize> tableSizes() throws IOException;
+    default List<TableInfo> tables() throws IOException {
+        return now().tables(false).stream().map(Moment.Table::info).toList();
+    }
 
     /** Moves a database that is open for reading only to the present. Others are always there. */
     default void refresh() throws IOException {}

@@ -2,6 +2,7 @@ package io.blockdb.cli.database;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;
@@ -14,18 +15,19 @@ import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Revision;
-import io.blockdb.db.TableInfo;
-import io.blockdb.db.TablePolicy;
-import io.blockdb.db.TableSize;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Store;
+import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,9 +40,9 @@ public final class TransactionDatabase implements Database {
     private static final Commit NOT_YET = new Commit(-1, 0, -1, Hash.ZERO, 0, false);
 
     private final Database outside;
-    private final OpenTransaction transaction;
+    private final Tx transaction;
 
-    public TransactionDatabase(Database outside, OpenTransaction transaction) {
+    public TransactionDatabase(Database outside, Tx transaction) {
         this.outside = outside;
         this.transaction = transaction;
     }
@@ -63,7 +65,8 @@ public final class TransactionDatabase implements Database {
 
     private void check(Condition condition) throws IOException {
         if (condition instanceof Condition.OfKey ofKey) {
-            Revision revision = transaction.find(ofKey.table(), ofKey.key());
+            Entry entry = transaction.get(ofKey.table(), ofKey.key(), Detail.VALUE);
+Revision revision = entry == null ? null : entry.revision();
             long found = revision == null ? -1 : revision.sequence();
             boolean holds = condition instanceof Condition.Unchanged unchanged
                     ? revision != null && found == unchanged.sequence()
@@ -86,39 +89,18 @@ public final class TransactionDatabase implements Database {
     }
 
     @Override
+    public Store store() throws IOException {
+        return outside.store();
+    }
+
+    @Override
+    public Store writable() throws IOException {
+        throw refused();
+    }
+
+    @Override
     public String author() throws IOException {
         return outside.author();
-    }
-
-    @Override
-    public OpenTransaction begin() throws IOException {
-        throw refused();
-    }
-
-    @Override
-    public long expiryAfter(Duration lifetime) throws IOException {
-        return outside.expiryAfter(lifetime);
-    }
-
-    @Override
-    public Commit createTable(TableName table, TablePolicy policy, boolean erasable) throws IOException {
-        throw refused();
-    }
-
-    @Override
-    public Commit alterTable(TableName table, boolean erasable) throws IOException {
-        throw refused();
-    }
-
-    @Override
-    public Commit createIndex(TableName table, String name, String fields, boolean unique, CopyProgress progress)
-            throws IOException {
-        throw refused();
-    }
-
-    @Override
-    public Commit deleteIndex(TableName table, String name) throws IOException {
-        throw refused();
     }
 
     @Override
@@ -144,26 +126,6 @@ public final class TransactionDatabase implements Database {
     }
 
     @Override
-    public long height() throws IOException {
-        return outside.height();
-    }
-
-    @Override
-    public Moment at(long height) throws IOException {
-        return outside.at(height);
-    }
-
-    @Override
-    public Moment atTime(long micros) throws IOException {
-        return outside.atTime(micros);
-    }
-
-    @Override
-    public Moment atCut(String cut) throws IOException {
-        return outside.atCut(cut);
-    }
-
-    @Override
     public boolean spansShards() throws IOException {
         return outside.spansShards();
     }
@@ -171,16 +133,6 @@ public final class TransactionDatabase implements Database {
     @Override
     public void requireWhole() throws IOException {
         outside.requireWhole();
-    }
-
-    @Override
-    public List<TableInfo> tables() throws IOException {
-        return outside.tables();
-    }
-
-    @Override
-    public Map<TableName, TableSize> tableSizes() throws IOException {
-        return outside.tableSizes();
     }
 
     @Override

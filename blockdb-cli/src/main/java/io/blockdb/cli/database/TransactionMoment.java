@@ -1,121 +1,57 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.Hits;
-import io.blockdb.db.KeyRange;
+import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.Query;
-import io.blockdb.db.Revision;
-import io.blockdb.db.TableInfo;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
+import io.blockdb.service.Tx;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The database as an open transaction sees it. Histories and tables are those outside of it.
- *
- * <p>Threading: one thread at a time.
- */
-final class TransactionMoment implements Moment {
-    private static final int KEYS_BETWEEN_CALLS = 1000;
-
-    private final Moment outside;
-    private final OpenTransaction transaction;
-
-    TransactionMoment(Moment outside, OpenTransaction transaction) {
-        this.outside = outside;
-        this.transaction = transaction;
-    }
-
+/** The database as an open transaction sees it. Histories and tables are those outside of it. */
+record TransactionMoment(Moment outside, Tx transaction) implements Moment {
     @Override
-    public long height() throws IOException {
-        return outside.height();
-    }
-
-    @Override
-    public @Nullable String cut() throws IOException {
+    public Cut cut() throws IOException {
         return outside.cut();
     }
 
     @Override
-    public long sequence() throws IOException {
-        return outside.sequence();
+    public long entries() throws IOException {
+        return outside.entries();
     }
 
     @Override
-    public @Nullable Found find(TableName table, byte[] key, boolean withPlace) throws IOException {
-        Revision revision = transaction.find(table, key);
-        if (revision == null) {
-            return null;
-        }
-        Found stored = withPlace && revision.sequence() >= 0 ? outside.find(table, key, true) : null;
-        return stored != null && stored.revision().sequence() == revision.sequence()
-                ? stored
-                : new Found(revision, null);
+    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+        return transaction.get(table, key, detail);
     }
 
     @Override
-    public List<@Nullable Revision> findAll(TableName table, List<byte[]> keys) throws IOException {
-        List<@Nullable Revision> all = new ArrayList<>(keys.size());
-        for (byte[] key : keys) {
-            all.add(transaction.find(table, key));
-        }
-        return all;
-    }
-
-    @Override
-    public List<Found> history(TableName table, byte[] key, boolean withPlaces) throws IOException {
-        return outside.history(table, key, withPlaces);
-    }
-
-    @Override
-    public Entries entries(TableName table, KeyRange range, boolean reverse) throws IOException {
-        if (reverse) {
+    public Entries scan(Scan scan) throws IOException {
+        if (scan.reverse()) {
             throw new NotAllowedException("keys cannot be listed in reverse while a transaction is open");
         }
-        return transaction.entries(table, range);
+        return transaction.scan(scan.table(), scan.range(), scan.detail());
     }
 
     @Override
-    public Entries keys(TableName table, KeyRange range, boolean reverse) throws IOException {
-        return entries(table, range, reverse);
+    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+        throw new NotAllowedException("a transaction cannot search by content: commit it first, or use scan");
     }
 
     @Override
-    public long count(TableName table, KeyRange range, Runnable goingOn) throws IOException {
-        long count = 0;
-        try (Entries entries = transaction.entries(table, range)) {
-            while (entries.next()) {
-                count++;
-                if (count % KEYS_BETWEEN_CALLS == 0) {
-                    goingOn.run();
-                }
-            }
-        }
-        return count;
+    public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
+        return outside.history(table, key, from, countMax, bytesMax);
     }
 
     @Override
-    public FoundEntries search(Query query, boolean keysOnly, Runnable goingOn) throws IOException {
-        throw searchRefused();
-    }
-
-    @Override
-    public Hits count(Query query, Runnable goingOn) throws IOException {
-        throw searchRefused();
-    }
-
-    private static NotAllowedException searchRefused() {
-        return new NotAllowedException("a transaction cannot search by content: commit it first, or use scan");
-    }
-
-    @Override
-    public List<TableInfo> tables() throws IOException {
-        return outside.tables();
-    }
-
-    @Override
-    public Moment withExpired() {
-        return outside.withExpired();
+    public List<Table> tables(boolean sizes) throws IOException {
+        return outside.tables(sizes);
     }
 }

@@ -6,7 +6,6 @@ import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.Failure;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.Figures;
-import io.blockdb.cli.database.Moment;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.proofs.SignedAt;
 import io.blockdb.db.Clocks;
@@ -69,8 +68,7 @@ final class DatabaseFindings {
     }
 
     private static Optional<String> cut(Database db) throws IOException {
-        Moment now = db.now();
-        return db.spansShards() ? Optional.ofNullable(now.cut()) : Optional.empty();
+        return db.spansShards() ? Optional.of(db.now().cut().toString()) : Optional.empty();
     }
 
     private void signed(Figures figures) {

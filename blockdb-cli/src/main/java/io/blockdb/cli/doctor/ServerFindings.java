@@ -1,8 +1,8 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.Failure;
-import io.blockdb.cli.remote.Health;
 import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.wire.Health;
 import java.io.IOException;
 import java.util.List;
 
@@ -16,7 +16,7 @@ final class ServerFindings {
     static boolean addTo(List<Finding> findings, RemoteDatabase server) {
         Health health;
         try {
-            health = server.health();
+            health = server.ask(Health.call());
         } catch (IOException e) {
             findings.add(
                     Finding.problem(SECTION, "address", Failure.text(e), "check that it is running, and read its log"));

@@ -4,14 +4,17 @@ import io.blockdb.cli.UsageException;
 import io.blockdb.cli.Version;
 import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.remote.Connection;
+import io.blockdb.cli.remote.Credentials;
 import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.cli.remote.UrlTransport;
 import io.blockdb.cli.session.Session;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
@@ -109,16 +112,12 @@ public final class ServerSettings {
     public RemoteDatabase connect(String address, Session session) throws IOException {
         Streams streams = session.streams();
         String seconds = Setting.of(streams, "timeout", timeout, "").value();
-        Connection.Settings settings = new Connection.Settings(
-                address,
-                path(streams, "token-file", tokenFile),
-                streams.variable(TOKEN_VARIABLE),
-                path(streams, "tls-ca", authority),
-                path(streams, "tls-cert", certificate),
-                path(streams, "tls-key", key),
-                seconds.isEmpty() ? 0 : milliseconds(seconds),
-                "blockdb-cli/" + Version.number());
-        return new RemoteDatabase(Connection.to(settings, session.cancellation()::pause));
+        Path tokens = path(streams, "token-file", tokenFile);
+int millis = seconds.isEmpty() ? 0 : milliseconds(seconds);
+List<URI> servers = UrlTransport.parse(address);
+SSLSocketFactory sockets = Credentials.sockets(servers, path(streams, "tls-ca", authority), path(streams, "tls-cert", certificate), path(streams, "tls-key", key));
+Credentials credentials = new Credentials(Credentials.token(tokens, streams.variable(TOKEN_VARIABLE)), sockets);
+return new RemoteDatabase(new UrlTransport(servers, credentials, millis, "blockdb-cli/" + Version.number(), session.cancellation()::pause));
     }
 
     private static @Nullable Path path(Streams streams, String name, @Nullable String option) {

@@ -1,7 +1,7 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.At;
+import io.blockdb.cli.AtOption;
 import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.ExitCode;
@@ -14,8 +14,8 @@ import io.blockdb.cli.UsageException;
 import io.blockdb.cli.data.Encoding;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EntryKey;
-import io.blockdb.cli.database.Found;
 import io.blockdb.proof.Receipt;
+import io.blockdb.service.Entry;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -63,9 +63,9 @@ public final class ReceiptCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = At.Text.class,
+            converter = AtOption.Text.class,
             description = "The newest entry as of the block of this height, or as of this time.")
-    private @Nullable At at;
+    private @Nullable AtOption at;
 
     @Mixin
     private LedgerOption ledger;
@@ -94,7 +94,7 @@ public final class ReceiptCommand extends BaseCommand {
 
     private long any(Database db) throws IOException {
         long wanted = sequence == null ? -1 : sequence;
-        long entries = db.now().sequence();
+        long entries = db.now().entries();
         if (wanted >= entries) {
             db.requireWhole();
         }
@@ -108,8 +108,8 @@ public final class ReceiptCommand extends BaseCommand {
     /** The key's entry, or null if there is none. */
     private @Nullable EntryKey find(Database db, TableName name, byte[] key) throws IOException {
         long wanted = sequence == null ? -1 : any(db);
-        List<Found> revisions = At.of(db, at).history(name, key, false);
-        for (Found found : revisions) {
+        List<Entry> revisions = Database.history(AtOption.of(db, at), name, key);
+        for (Entry found : revisions) {
             long number = found.revision().sequence();
             if (sequence == null || number == wanted) {
                 return new EntryKey(number, name, key);

@@ -3,8 +3,6 @@ package io.blockdb.cli.proofs;
 import io.blockdb.base.LedgerId;
 import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.database.EntryKey;
-import io.blockdb.cli.database.Found;
-import io.blockdb.cli.database.Place;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.Text;
@@ -22,6 +20,8 @@ import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Place;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Objects;
@@ -76,7 +76,9 @@ final class VerifiedLedger {
 
     /** Returns the revision as its receipt proves it, or null if it is not proved; then an error was printed. */
     @Nullable
-    Found proved(Revision found) throws IOException {
+    Entry proved(Entry read) throws IOException {
+Revision found = read.revision();
+Entry.Author named = read.author();
         try {
             Checkpoint before = ledger.remembered();
             EntryKey asked = new EntryKey(found.sequence(), found.table(), found.key());
@@ -88,7 +90,7 @@ final class VerifiedLedger {
                 session.messages().error("the receipt does not belong to this key and value. The value is not shown");
                 return null;
             }
-            return new Found(
+            return new Entry(
                     new Revision(
                             entry.table(),
                             entry.key(),
@@ -97,7 +99,9 @@ final class VerifiedLedger {
                             value,
                             entry.expiresAt(),
                             -1),
-                    new Place(entry.height(), MerkleTree.leafHash(receipt.header()), entry.timestamp()));
+                    ledgerId.toString(),
+new Place(entry.height(), MerkleTree.leafHash(receipt.header()), entry.timestamp()),
+named != null && named.id().equals(entry.author()) ? named : new Entry.Author(entry.author(), null));
         } catch (LedgerConflictException e) {
             tell(e);
         } catch (StaleCheckpointException | UnprovedException e) {

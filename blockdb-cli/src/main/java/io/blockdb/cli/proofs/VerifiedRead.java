@@ -7,13 +7,12 @@ import io.blockdb.cli.RemoteSource;
 import io.blockdb.cli.ServedShards;
 import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.Found;
 import io.blockdb.cli.session.Session;
 import io.blockdb.db.LedgerKey;
-import io.blockdb.db.Revision;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.Entry;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -99,9 +98,9 @@ public final class VerifiedRead {
     }
 
     /** Returns the revision as its receipt proves it, or null if it is not proved; then an error was printed. */
-    public @Nullable Found proved(Revision found) throws IOException {
-        VerifiedLedger ledger = ledgerOf(found.table(), found.key());
-        Found proved = ledger == null ? null : ledger.proved(found);
+    public @Nullable Entry proved(Entry found) throws IOException {
+        VerifiedLedger ledger = ledgerOf(found.revision().table(), found.revision().key());
+        Entry proved = ledger == null ? null : ledger.proved(found);
         if (proved != null) {
             remember();
         }

@@ -17,7 +17,6 @@ import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.TimeTaken;
-import io.blockdb.cli.remote.VerifyCall;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyProgress;
@@ -291,7 +290,7 @@ public final class VerifyCommand extends BaseCommand {
     private Verification verifyAll(VerifyScope scope) throws IOException {
         if (database() instanceof RemoteSource) {
             try {
-                return VerifyCall.ask(RemoteSource.required(root(), "verify"), scope);
+                return RemoteSource.required(root(), "verify").verify(scope);
             } catch (IllegalArgumentException e) {
                 throw new UsageException("--from: " + e.getMessage());
             }

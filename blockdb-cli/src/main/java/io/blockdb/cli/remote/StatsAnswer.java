@@ -1,11 +1,13 @@
 package io.blockdb.cli.remote;
 
 import io.blockdb.cli.database.Figures;
+import io.blockdb.client.wire.Fields;
 import io.blockdb.db.DiskUse;
 import io.blockdb.db.Options;
 import io.blockdb.db.PageCacheUse;
 import io.blockdb.db.Scrub;
 import io.blockdb.db.Stats;
+import io.blockdb.proof.MalformedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,14 +34,14 @@ final class StatsAnswer {
     }
 
     /** Returns the statistics. */
-    static Figures figures(Fields answer) throws IOException {
+    static Figures figures(Fields answer) throws IOException, MalformedException {
         Fields config = answer.object("config");
         Fields storage = answer.object("storage");
         Fields operations = answer.object("operations");
         List<Integer> perLevel = new ArrayList<>();
-        for (Object count : storage.has("sstables_per_level") ? storage.list("sstables_per_level") : List.of()) {
-            perLevel.add(count instanceof Long number ? number.intValue() : 0);
-        }
+        for (Long count : storage.items("sstables_per_level", Long.class)) {
+perLevel.add(count.intValue());
+}
         if (perLevel.isEmpty()) {
             perLevel.add((int) storage.number("sstable_count"));
         }
@@ -80,26 +82,22 @@ final class StatsAnswer {
                 new Scrub(
                         operations.number("scrub_rounds", 0),
                         operations.number("scrub_finished_at", 0),
-                        VerifyCall.failures(operations, "scrub_damage"),
+                        operations.objectsIfAny("scrub_damage", VerifyAnswer::failure),
                         operations.textOrNull("scrub_problem")),
                 operations.number("pending_erasures"),
-                storage.texts("recovery"),
+                storage.items("recovery", String.class),
                 options);
         return new Figures(
                 stats, storage.has("signed_at") ? (Long) storage.number("signed_at") : null, null, shards(answer));
     }
 
-    private static List<Figures.Shard> shards(Fields answer) throws IOException {
-        List<Figures.Shard> shards = new ArrayList<>();
-        for (Fields each : answer.has("shards") ? answer.objects("shards") : List.<Fields>of()) {
-            shards.add(new Figures.Shard(
+    private static List<Figures.Shard> shards(Fields answer) throws IOException, MalformedException {
+        return answer.objectsIfAny("shards", each -> new Figures.Shard(
                     each.number("shard"),
                     each.text("ledger_id"),
                     each.textOrNull("node_id"),
                     each.number("blocks", 0),
                     each.number("entries", 0),
                     each.number("total_size_bytes", 0)));
-        }
-        return shards;
     }
 }

@@ -1,20 +1,26 @@
 package io.blockdb.cli.remote;
 
-import io.blockdb.cli.remote.Connection.UnavailableException;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.Connection;
+import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.EventParser;
+import io.blockdb.client.wire.Problem;
+import io.blockdb.client.wire.Refusal;
+import io.blockdb.client.wire.Request;
 import io.blockdb.client.wire.ServerEvent;
+import io.blockdb.service.ErrorCode;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A separate thread reads, so that the caller can stop waiting. Threading: one thread at a time.
  */
 public final class Watching implements Closeable {
-    private static final String EVENTS = "text/event-stream";
     /** A server sends a heartbeat regularly. After this time without one, the connection is considered lost. */
     private static final int SILENCE_MILLIS = 60_000;
 
@@ -35,94 +40,19 @@ public final class Watching implements Closeable {
     private static final int EVENT_LENGTH_MAX = 64 << 20;
     private static final int PIECE_LENGTH = 16 << 10;
 
-    /** The errors with which a server ends a watch that may be started again. */
-    private static final Set<String> PASSING = Set.of("RateLimited", "NotReady", "NoLeader", "Timeout");
-
-    /**
-     * What is watched.
-     *
-     * @param table the table, or {@code *} for all except system tables
-     * @param key the one key, or null
-     * @param prefix what keys begin with, or null
-     * @param from sequence of the first entry, or null to begin now
-     * @param values whether to include values
-     * @param ledger the only ledger, or null for all shards
-     */
-    public record Asked(
-            String table,
-            byte @Nullable [] key,
-            byte @Nullable [] prefix,
-            @Nullable Long from,
-            boolean values,
-            @Nullable String ledger) {
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return this == other;
-        }
-
-        @Override
-        public int hashCode() {
-            return System.identityHashCode(this);
-        }
-
-        @Override
-        public String toString() {
-            return "Asked[table=" + table + "]";
-        }
-    }
-
-    /**
-     * An entry that was written. Compared by identity.
-     *
-     * @param sequence its number in the ledger
-     * @param height height of its block
-     * @param timestamp time of its block, in microseconds since the Unix epoch
-     * @param table its table
-     * @param key its key, which the caller may change
-     * @param kind {@code put} or {@code delete}
-     * @param value its value, or null if it has none, was erased or was not requested
-     * @param expiresAt when it expires, in microseconds since the Unix epoch; 0 for never
-     * @param author who wrote it; empty if that is not recorded
-     * @param ledger its ledger if the cluster has shards, otherwise null
-     */
-    public record Entry(
-            long sequence,
-            long height,
-            long timestamp,
-            String table,
-            byte[] key,
-            String kind,
-            byte @Nullable [] value,
-            long expiresAt,
-            String author,
-            @Nullable String ledger) {
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return this == other;
-        }
-
-        @Override
-        public int hashCode() {
-            return System.identityHashCode(this);
-        }
-
-        @Override
-        public String toString() {
-            return "Entry[sequence=" + sequence + "]";
-        }
-    }
-
+    private final UrlTransport transport;
     private final Connection connection;
-    private final Asked asked;
-    private final Connection.Pause pause;
+    private final Function<@Nullable String, Request> request;
+    private final UrlTransport.Pause pause;
     private @Nullable Stream stream;
     private @Nullable String lastId;
     private boolean reached;
     private long wait = FIRST_PAUSE_NANOS;
 
-    Watching(Connection connection, Asked asked, Connection.Pause pause) {
+    Watching(UrlTransport transport, Connection connection, Function<@Nullable String, Request> request, UrlTransport.Pause pause) {
         this.connection = connection;
-        this.asked = asked;
+        this.transport = transport;
+this.request = request;
         this.pause = pause;
     }
 
@@ -202,7 +132,7 @@ public final class Watching implements Closeable {
      * @param lost gets a message each time the connection was lost and is being restored
      * @throws IOException if the server was never reached, or refuses
      */
-    public Entry next(Consumer<String> lost) throws IOException {
+    public EntryCalls.Watched next(Consumer<String> lost) throws IOException {
         for (; ; ) {
             Stream current = stream;
             if (current == null) {
@@ -213,13 +143,13 @@ public final class Watching implements Closeable {
             pause.nanos(0);
             if (came instanceof IOException broken) {
                 close();
-                lost.accept("the connection to " + connection.place() + " broke (" + broken.getMessage()
+                lost.accept("the connection to " + Connection.place(connection.server()) + " broke (" + broken.getMessage()
                         + "): reconnecting");
                 // A proxy may accept and close connections again and again.
                 pause.nanos(wait);
                 wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
             } else if (came instanceof ServerEvent event) {
-                Entry entry = take(event, lost);
+                EntryCalls.Watched entry = take(event, lost);
                 if (entry != null) {
                     return entry;
                 }
@@ -228,61 +158,38 @@ public final class Watching implements Closeable {
     }
 
     private void connect() throws IOException {
-        Call call = Call.get("/api/v1/watch")
-                .with("table", asked.table())
-                .with("key", asked.key())
-                .with("prefix", asked.prefix())
-                .with("ledger", asked.ledger())
-                .with("from", lastId == null ? asked.from() : null)
-                .with("values", asked.values() ? "true" : null)
-                .with("encoding", "base64")
-                .behind(lastId)
-                .accept(EVENTS);
+        URI server = connection.server();
         try {
-            stream = new Stream(connection.stream(call, SILENCE_MILLIS));
+            stream = new Stream(transport.stream(server, request.apply(lastId), SILENCE_MILLIS));
             reached = true;
-        } catch (UnavailableException e) {
-            if (!reached) {
-                throw e;
+        } catch (CallException e) {
+            if (!reached || (e.problem() == null ? e.kind() == CallException.Kind.UNUSABLE : !e.problem().isPassing())) {
+                throw Refusal.of(e);
             }
-            pause.nanos(Math.max(wait, TimeUnit.SECONDS.toNanos(Math.min(10, e.retryAfterSeconds()))));
+            connection.avoid(server);
+            long asked = e.retryAfter() == null ? 0 : e.retryAfter().toSeconds();
+            pause.nanos(Math.max(wait, TimeUnit.SECONDS.toNanos(Math.min(UrlTransport.RETRY_AFTER_SECONDS_MAX, asked))));
             wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
         }
     }
 
-    private @Nullable Entry take(ServerEvent event, Consumer<String> lost) throws IOException {
+    private EntryCalls.@Nullable Watched take(ServerEvent event, Consumer<String> lost) throws IOException {
         wait = FIRST_PAUSE_NANOS;
-        Entry entry = null;
+        EntryCalls.Watched entry = null;
         if (event.type().equals("entry")) {
-            Fields fields = fields(event);
-            entry = new Entry(
-                    fields.number("sequence_number"),
-                    fields.number("height"),
-                    fields.number("timestamp"),
-                    fields.text("table"),
-                    fields.bytes("key"),
-                    fields.text("kind"),
-                    fields.bytesOrNull("value"),
-                    fields.number("expires_at", 0),
-                    fields.has("author") ? fields.text("author") : "",
-                    fields.has("ledger_id") ? fields.text("ledger_id") : null);
+            entry = EntryCalls.watched(event);
         } else if (event.type().equals("error")) {
-            Fields fields = fields(event);
-            String message = fields.text("message");
+            Problem problem = Problem.of(event);
             close();
-            if (!PASSING.contains(fields.text("error"))) {
-                throw new IOException(message);
+            if (!problem.code().retrySafe() && problem.code() != ErrorCode.DEADLINE) {
+                throw new IOException(problem.message());
             }
-            lost.accept(message);
+            lost.accept(problem.message());
         }
         if (!event.id().isEmpty()) {
             lastId = event.id();
         }
         return entry;
-    }
-
-    private Fields fields(ServerEvent event) throws IOException {
-        return Fields.parse(connection.place(), event.data().getBytes(StandardCharsets.UTF_8));
     }
 
     @Override

@@ -2,7 +2,10 @@ package io.blockdb.cli.session;
 
 import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.UsageException;
+import io.blockdb.service.Task;
+import io.blockdb.service.Written;
 import java.io.IOException;
+import java.util.List;
 
 /** The open transaction of a session. While there is one, all commands of the session run in it. */
 final class SessionTransaction {
@@ -32,7 +35,8 @@ final class SessionTransaction {
      * @throws UsageException if no transaction is open
      */
     static long commit(Session session) throws IOException {
-        return end(session).transaction().commit();
+        Written written = Task.await(end(session).transaction().commit(List.of(), Runnable::run));
+return written == null ? -1 : written.commit().height();
     }
 
     /** @throws UsageException if no transaction is open */

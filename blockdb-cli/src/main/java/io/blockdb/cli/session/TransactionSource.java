@@ -2,11 +2,13 @@ package io.blockdb.cli.session;
 
 import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.database.Figures;
-import io.blockdb.cli.database.OpenTransaction;
 import io.blockdb.cli.database.TransactionDatabase;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -18,16 +20,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class TransactionSource implements DatabaseSource {
     private final DatabaseSource outside;
-    private final OpenTransaction transaction;
+    private final Tx transaction;
 
-    private TransactionSource(DatabaseSource outside, OpenTransaction transaction) {
+    private TransactionSource(DatabaseSource outside, Tx transaction) {
         this.outside = outside;
         this.transaction = transaction;
     }
 
     /** Begins a transaction. */
     static TransactionSource begin(DatabaseSource outside) throws IOException {
-        return new TransactionSource(outside, outside.writing(db -> db.begin()));
+        Tx.Options options = new Tx.Options(null, "", false, Consistency.LINEARIZABLE);
+return new TransactionSource(outside, outside.writing(db -> Task.await(db.writable().begin(options))));
     }
 
     /** The database without the transaction. */
@@ -35,7 +38,7 @@ final class TransactionSource implements DatabaseSource {
         return outside;
     }
 
-    OpenTransaction transaction() {
+    Tx transaction() {
         return transaction;
     }
 

@@ -4,7 +4,6 @@ import io.blockdb.cli.BaseCommand;
 import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.RemoteSource;
 import io.blockdb.cli.output.Text;
-import io.blockdb.cli.remote.RemoteProofs;
 import io.blockdb.proof.Bundle;
 import java.io.IOException;
 import picocli.CommandLine.Command;
@@ -35,7 +34,7 @@ final class TxReceiptCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        Bundle bundle = RemoteProofs.bundle(RemoteSource.required(root(), "tx receipt"), id, cosigned);
+        Bundle bundle = RemoteSource.required(root(), "tx receipt").ledger(null, cosigned).bundle(id);
         if (bundle == null) {
             messages()
                     .error("no ledger has a commit of transaction '" + Text.printable(id)

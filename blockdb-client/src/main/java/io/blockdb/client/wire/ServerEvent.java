@@ -1,5 +1,8 @@
 package io.blockdb.client.wire;
 
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+
 /**
  * An event of a stream of server-sent events (WHATWG HTML, 9.2).
  *
@@ -12,4 +15,8 @@ public record ServerEvent(String id, String type, String data) {
      * connection resumes.
      */
     public static final String PLACE = "";
+
+    Fields fields() throws IOException {
+        return Fields.parse(data.getBytes(StandardCharsets.UTF_8));
+    }
 }

@@ -2,13 +2,17 @@ package io.blockdb.server.security.tls;
 
 import io.blockdb.server.config.ClientAuth;
 import io.blockdb.server.config.FileFailure;
+import io.blockdb.server.config.SavedText;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.tls.PemFile;
+import io.blockdb.tls.PrivateKeyFile;
+import io.blockdb.tls.TlsException;
+import io.blockdb.tls.TlsStores;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -17,10 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,8 @@ public final class Certificates {
 
     /** Warn this long before a certificate expires. */
     private static final Duration SOON = Duration.ofDays(14);
+
+    private static final String UNLOCK = "set tls.key_password_file, or BLOCKDB_TLS_KEY_PASSWORD, to its password";
 
     private final SSLContext context;
     private final ClientAuth clientAuth;
@@ -69,7 +73,7 @@ public final class Certificates {
         String password = password(tls);
         PrivateKey key = named(
                 "tls.key",
-                () -> PrivateKeyFile.read(keyFile, password, chain.get(0).getPublicKey()));
+                () -> PrivateKeyFile.read(keyFile, password, UNLOCK, chain.get(0).getPublicKey()));
         List<String> warnings = new ArrayList<>();
         if (now.isAfter(chain.get(0).getNotAfter().toInstant())) {
             warnings.add(certificateFile + ": the certificate expired on "
@@ -94,8 +98,8 @@ public final class Certificates {
 
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
-                    keys(key, chain).getKeyManagers(),
-                    trust("tls.client_ca", tls.clientCa()).getTrustManagers(),
+                    TlsStores.showing(key, chain),
+                    trust("tls.client_ca", tls.clientCa()),
                     null);
             return new Certificates(context, tls.clientAuth(), chain.get(0), warnings);
         } catch (GeneralSecurityException e) {
@@ -118,15 +122,15 @@ public final class Certificates {
         String password = password(tls);
         PrivateKey key = named(
                 "cluster.key",
-                () -> PrivateKeyFile.read(files.key(), password, chain.get(0).getPublicKey()));
+                () -> PrivateKeyFile.read(files.key(), password, UNLOCK, chain.get(0).getPublicKey()));
         try {
             X509TrustManager authorities =
-                    (X509TrustManager) trust("cluster.ca", files.ca()).getTrustManagers()[0];
+                    (X509TrustManager) trust("cluster.ca", files.ca())[0];
             X509Certificate[] own = chain.toArray(new X509Certificate[0]);
             // TLS 1.3 has no name for the key exchange.
             authorities.checkClientTrusted(own, "UNKNOWN");
             authorities.checkServerTrusted(own, "UNKNOWN");
-            return result.apply(keys(key, chain).getKeyManagers()[0], authorities);
+            return result.apply(TlsStores.showing(key, chain)[0], authorities);
         } catch (GeneralSecurityException e) {
             throw new TlsException(
                     files.certificate(),
@@ -134,16 +138,6 @@ public final class Certificates {
                             + e.getMessage(),
                     e);
         }
-    }
-
-    private static KeyManagerFactory keys(PrivateKey key, List<X509Certificate> chain)
-            throws GeneralSecurityException, IOException {
-        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        KeyStore store = emptyStore();
-        char[] none = new char[0];
-        store.setKeyEntry("server", key, none, chain.toArray(new X509Certificate[0]));
-        keys.init(store, none);
-        return keys;
     }
 
     private interface Reading<T> {
@@ -165,30 +159,22 @@ public final class Certificates {
         Path file = tls.keyPasswordFile();
         return tls.keyPassword() != null || file == null
                 ? tls.keyPassword()
-                : named("tls.key_password_file", () -> PrivateKeyFile.password(file));
+                : named("tls.key_password_file", () -> password(file));
+    }
+
+    /** Reads the password from a file, without the line end. */
+    private static String password(Path file) throws IOException {
+        String password = SavedText.decode(Files.readAllBytes(file)).replaceFirst("\\R\\z", "");
+        if (password.isEmpty() || password.lines().count() > 1) {
+            throw new TlsException(file, "expected one line with a password");
+        }
+        return password;
     }
 
     /** The authorities in the file of a setting; none without a file. */
-    private static TrustManagerFactory trust(String setting, @Nullable Path file)
+    private static TrustManager[] trust(String setting, @Nullable Path file)
             throws GeneralSecurityException, IOException {
-        KeyStore store = emptyStore();
-
-        if (file != null) {
-            int number = 0;
-            for (X509Certificate authority :
-                    named(setting, () -> PemFile.read(file).certificates())) {
-                store.setCertificateEntry("authority-" + number++, authority);
-            }
-        }
-        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-        trust.init(store);
-        return trust;
-    }
-
-    private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
-        KeyStore store = KeyStore.getInstance("PKCS12");
-        store.load(null, null);
-        return store;
+        return TlsStores.trusting(file == null ? List.of() : named(setting, () -> PemFile.read(file).certificates()));
     }
 
     private static boolean readableByAll(Path file) throws IOException {

@@ -1,0 +1,292 @@
+package io.blockdb.cli.remote;
+
+import io.blockdb.client.wire.Answer;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.Connection;
+import io.blockdb.client.wire.Problem;
+import io.blockdb.client.wire.Request;
+import io.blockdb.client.wire.Transport;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.Proxy;
+import java.net.ConnectException;
+import java.net.HttpURLConnection;
+import java.net.NoRouteToHostException;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries requests with {@link HttpURLConnection}, because {@code java.net.http} takes half a second to load. It waits
+ * in the thread that calls it. The JDK keeps connections open between requests.
+ *
+ * <p>Threading: any thread.
+ */
+public final class UrlTransport implements Transport {
+    static {
+        // The JDK would send any POST again.
+        System.setProperty("sun.net.http.retryPost", "false");
+    }
+
+    private static final int TIMEOUT_MILLIS = 30_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
+
+    /** BlockDB's answers are never longer: a page of a listing has about 8 MB at most. */
+    private static final int ANSWER_LENGTH_MAX = 256 << 20;
+
+    private static final int ATTEMPTS = 5;
+    private static final long FIRST_PAUSE_MILLIS = 100;
+    static final long RETRY_AFTER_SECONDS_MAX = 10;
+
+    /** Waits between two attempts. */
+    public interface Pause {
+        /** Waits for a number of nanoseconds. Throws if the user has cancelled the command. */
+        void nanos(long nanos);
+    }
+
+    private final List<URI> servers;
+    private final Credentials credentials;
+    private final int timeoutMillis;
+    private final String agent;
+    private final Pause pause;
+
+    /** Whether a server has answered before. Then it is worth waiting until it comes back. */
+    private volatile boolean reached;
+
+    /**
+     * Prepares requests. Nothing is sent yet.
+     *
+     * @param timeoutMillis how long to wait for an answer; 0 means 30 seconds, or no limit for slow requests
+     * @param agent the value of the header {@code User-Agent}
+     */
+    public UrlTransport(List<URI> servers, Credentials credentials, int timeoutMillis, String agent, Pause pause) {
+        this.servers = servers;
+        this.credentials = credentials;
+        this.timeoutMillis = timeoutMillis;
+        this.agent = agent;
+        this.pause = pause;
+    }
+
+    /**
+     * Parses the value of {@code --url}: addresses that are separated by commas.
+     *
+     * @throws IllegalArgumentException if one is not the address of a server, or contains anything else
+     */
+    public static List<URI> parse(String urls) {
+        List<URI> servers = new ArrayList<>();
+        for (String url : urls.split(",", -1)) {
+            servers.add(server(url.strip()));
+        }
+        return List.copyOf(servers);
+    }
+
+    /** A message repeats the address only if it cannot contain a password. */
+    private static URI server(String text) {
+        URI uri;
+        try {
+            uri = new URI(text);
+        } catch (URISyntaxException e) {
+            throw new IllegalArgumentException(
+                    "--url is not the address of a server: " + e.getReason() + "; it looks like http://127.0.0.1:8080");
+        }
+        if (uri.getRawUserInfo() != null) {
+            throw new IllegalArgumentException(
+                    "--url contains a name or a password: use a token with --token-file or BLOCKDB_TOKEN instead");
+        }
+        if ((!isSecure(uri) && !"http".equalsIgnoreCase(uri.getScheme())) || uri.getHost() == null) {
+            throw new IllegalArgumentException(
+                    "--url '" + text + "' is not the address of a server: it looks like http://127.0.0.1:8080");
+        }
+        if (uri.getRawQuery() != null || uri.getRawFragment() != null) {
+            throw new IllegalArgumentException("--url '" + text + "': nothing may follow the path");
+        }
+        return text.endsWith("/") ? server(text.substring(0, text.length() - 1)) : uri;
+    }
+
+    static boolean isSecure(URI server) {
+        return "https".equalsIgnoreCase(server.getScheme());
+    }
+
+    List<URI> servers() {
+        return servers;
+    }
+
+    @Override
+    public @Nullable String token() {
+        return credentials.token();
+    }
+
+    @Override
+    public String newIdempotencyKey() {
+        return UUID.randomUUID().toString();
+    }
+
+    @Override
+    public void after(Duration wait, Runnable attempt) {
+        pause.nanos(wait.toNanos());
+        attempt.run();
+    }
+
+    @Override
+    public Patience patience() {
+        return new FewAttempts();
+    }
+
+    /** A person waits for a command. So it tries each server once, and then waits only if there is a reason to hope. */
+    private final class FewAttempts implements Patience {
+        private int attempts;
+        private long millis = FIRST_PAUSE_MILLIS;
+
+        @Override
+        public @Nullable Duration pauseAfter(CallException failure) {
+            boolean othersLeft = ++attempts < servers.size();
+            if (attempts == ATTEMPTS + servers.size() - 1 || !isHopeful(failure, othersLeft)) {
+                return null;
+            }
+            Duration asked = failure.retryAfter();
+            millis = Math.max(millis, asked == null ? 0 : asked.toMillis());
+            Duration wait = Duration.ofMillis(othersLeft ? 0 : millis);
+            millis *= othersLeft ? 1 : 3;
+            return wait;
+        }
+
+        private boolean isHopeful(CallException failure, boolean othersLeft) {
+            Problem problem = failure.problem();
+            Throwable cause = failure.getCause();
+            if (problem != null) {
+                Duration asked = problem.retryAfter();
+                return asked == null
+                        ? Boolean.TRUE.equals(problem.retrySafe()) || problem.isTransactionBusy()
+                        : asked.toSeconds() <= RETRY_AFTER_SECONDS_MAX;
+            }
+            if (failure.kind() == CallException.Kind.MALFORMED || cause instanceof SSLException) {
+                return false;
+            }
+            boolean useless = cause instanceof UnknownHostException || cause instanceof SocketTimeoutException;
+            return othersLeft || (!useless && (reached || failure.kind() == CallException.Kind.UNANSWERED));
+        }
+    }
+
+    @Override
+    public CompletableFuture<Answer> exchange(URI server, Request request, @Nullable String token) {
+        try {
+            int longest = timeoutMillis > 0 ? timeoutMillis : request.isSlow() ? 0 : TIMEOUT_MILLIS;
+            return CompletableFuture.completedFuture(answer(begin(server, request, longest)));
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(explained(e, server, request));
+        }
+    }
+
+    /**
+     * Sends a request whose answer never ends, and waits until the answer begins. The caller disconnects the result.
+     *
+     * @param silenceMillis how long the server may be silent before reading fails
+     */
+    HttpURLConnection stream(URI server, Request request, int silenceMillis) throws CallException {
+        Answer refusal;
+        try {
+            HttpURLConnection http = begin(server, request, silenceMillis);
+            if (http.getResponseCode() == HttpURLConnection.HTTP_OK
+                    && Answer.mediaType(http.getContentType()).equals(request.accept())) {
+                return http;
+            }
+            refusal = answer(http);
+        } catch (IOException e) {
+            throw explained(e, server, request);
+        }
+        throw new CallException(request, server, Problem.of(refusal));
+    }
+
+    private HttpURLConnection begin(URI server, Request request, int readTimeoutMillis) throws IOException {
+        HttpURLConnection http = (HttpURLConnection) new URL(server + request.path()).openConnection(Proxy.NO_PROXY);
+        if (credentials.sockets() != null && http instanceof HttpsURLConnection https) {
+            https.setSSLSocketFactory(credentials.sockets());
+        }
+        // HttpURLConnection lacks PATCH, so the server takes POST in its place.
+        http.setRequestMethod(request.method().equals("PATCH") ? "POST" : request.method());
+        http.setInstanceFollowRedirects(false); // the token is only for this server
+        http.setUseCaches(false);
+        http.setConnectTimeout(timeoutMillis > 0 ? Math.min(timeoutMillis, CONNECT_TIMEOUT_MILLIS) : CONNECT_TIMEOUT_MILLIS);
+        http.setReadTimeout(readTimeoutMillis);
+        http.setRequestProperty("User-Agent", agent);
+        for (Map.Entry<String, String> header : request.headers(token()).entrySet()) {
+            http.setRequestProperty(header.getKey(), header.getValue());
+        }
+        byte[] body = request.body();
+        if (body != null) {
+            http.setDoOutput(true);
+            http.getOutputStream().write(body);
+        }
+        return http;
+    }
+
+    private Answer answer(HttpURLConnection http) throws IOException {
+        int status = http.getResponseCode();
+        if (status < 0) {
+            throw new SocketException("the answer is not HTTP");
+        }
+        try (InputStream in = status >= HttpURLConnection.HTTP_BAD_REQUEST ? http.getErrorStream() : http.getInputStream()) {
+            byte[] body = in == null ? new byte[0] : in.readNBytes(ANSWER_LENGTH_MAX + 1);
+            if (body.length > ANSWER_LENGTH_MAX) {
+                throw new SocketException("the answer is longer than " + (ANSWER_LENGTH_MAX >> 20) + " MB");
+            }
+            reached = true;
+            return Answer.of(status, http.getContentType(), body, http.getHeaderField("Retry-After"));
+        }
+    }
+
+    private CallException explained(IOException e, URI server, Request request) {
+        String cause = String.valueOf(e.getMessage());
+        boolean plain = e instanceof SSLException && cause.contains("nrecognized SSL message");
+        boolean neverSent = e instanceof ConnectException
+                || e instanceof NoRouteToHostException
+                || e instanceof UnknownHostException
+                || (e instanceof SocketTimeoutException && cause.startsWith("Connect"));
+        String at = "the server at " + Connection.place(server);
+        String unknown = request.method().equals("GET") ? "" : "; it is not known whether the request was carried out";
+        String message;
+        if (e instanceof UnknownHostException) {
+            message = "cannot reach " + at + ": there is no such host; check --url";
+        } else if (plain) {
+            message = at + " does not use TLS: use http:// instead of https://";
+        } else if (e instanceof SSLException) {
+            message = "cannot set up TLS with " + at + ": " + cause
+                    + "; --tls-ca sets the trusted authority, --tls-cert and --tls-key the client certificate"
+                    + " if the server requires one; http:// does not use TLS";
+        } else if (neverSent) {
+            message = unreached(at, e instanceof SocketTimeoutException ? "no answer" : cause);
+        } else if (e instanceof SocketTimeoutException) {
+            message = at + " did not answer in time" + unknown
+                    + "; use --timeout to wait longer, or 'doctor' to check the server";
+        } else {
+            message = "the connection to " + at + " broke: " + cause + unknown;
+        }
+        CallException.Kind kind = plain || e instanceof SSLHandshakeException
+                ? CallException.Kind.UNUSABLE
+                : neverSent ? CallException.Kind.NOT_SENT : CallException.Kind.UNANSWERED;
+        return new CallException(kind, request, message, e);
+    }
+
+    private String unreached(String at, String cause) {
+        String why = cause.startsWith("Connection refused") ? "connection refused" : cause;
+        if (servers.size() == 1) {
+            return "cannot reach " + at + ": " + why + "; start it with 'blockdb-server', or check --url";
+        }
+        String places = servers.stream().map(Connection::place).collect(Collectors.joining(", "));
+        return "cannot reach any of the servers at " + places + "; the last one: " + why;
+    }
+}

@@ -1,0 +1,223 @@
+package io.blockdb.client;
+
+import io.blockdb.access.ApiToken;
+import io.blockdb.access.Grant;
+import io.blockdb.access.Principal;
+import io.blockdb.base.LedgerId;
+import io.blockdb.client.wire.AccountCalls;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.db.BackupReport;
+import io.blockdb.db.Erasure;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.TableSize;
+import io.blockdb.db.VerifyScope;
+import io.blockdb.service.Moment;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What operators do with a server. Most of it needs the role {@code admin}. Reports are maps with the fields that the
+ * server's {@code /docs} describes: strings, numbers, booleans, lists, and maps of them.
+ *
+ * <p>Adding a principal, creating a token, rotating a key, a backup and removing a member are not repeated once they may
+ * have arrived. They then fail with an {@link OutcomeUnknownException}.
+ *
+ * <p>Threading: any thread.
+ */
+public final class Admin {
+    private final Sender sender;
+    private final ServedProofs proofs;
+    private final @Nullable LedgerId ledger;
+
+    /**
+     * A token that was just created.
+     *
+     * @param token what the server keeps about it
+     * @param secret the token itself, which cannot be shown again
+     */
+    public record IssuedToken(ApiToken token, String secret) {
+        /** Leaves out the secret. */
+        @Override
+        public String toString() {
+            return "token " + token.id();
+        }
+    }
+
+    /** @param ledger the ledger that the client's keys belong to, or null */
+    Admin(Sender sender, ServedProofs proofs, @Nullable LedgerId ledger) {
+        this.sender = sender;
+        this.proofs = proofs;
+        this.ledger = ledger;
+    }
+
+    // ---- Principals and tokens
+
+    /** All principals, including removed ones. */
+    public List<Principal> principals() {
+        return sender.call(AccountCalls.principals());
+    }
+
+    /** Adds a principal without rights. The other methods take its {@link Principal#id}. */
+    public Principal addPrincipal(String name) {
+        return sender.call(AccountCalls.add(name, null));
+    }
+
+    /** Grants a role, and returns the changed principal. */
+    public Principal grant(String principal, Grant grant) {
+        return sender.call(AccountCalls.grant(principal, grant));
+    }
+
+    /** Revokes a role, and returns the changed principal. */
+    public Principal revoke(String principal, Grant grant) {
+        return sender.call(AccountCalls.revoke(principal, grant));
+    }
+
+    /** Removes a principal, and erases its credentials. */
+    public void removePrincipal(String principal) {
+        Fields unused = sender.call(AccountCalls.remove(principal));
+    }
+
+    /** Sets the password of a principal. The array is not kept. */
+    public void setPassword(String principal, char[] password) {
+        Fields unused = sender.call(AccountCalls.setPassword(principal, password));
+    }
+
+    /** The tokens of all principals, including revoked ones. */
+    public List<ApiToken> tokens() {
+        return sender.call(AccountCalls.tokens());
+    }
+
+    /**
+     * Creates a token.
+     *
+     * @param lifetime in whole seconds; zero means until it is revoked
+     */
+    public IssuedToken createToken(String principal, String label, Duration lifetime) {
+        if (lifetime.isNegative() || lifetime.getNano() != 0) {
+            throw new IllegalArgumentException("a token's lifetime is zero or a whole number of seconds, not " + lifetime);
+        }
+        return sender.call(AccountCalls.createToken(principal, label, lifetime.toSeconds(), IssuedToken::new));
+    }
+
+    /** Revokes the token with an {@link ApiToken#id}. */
+    public void revokeToken(String id) {
+        Fields unused = sender.call(AccountCalls.revokeToken(id));
+    }
+
+    // ---- Data
+
+    /** The approximate size of each table whose size the caller may know. */
+    public Map<String, TableSize> tableSizes() {
+        Map<String, TableSize> sizes = new TreeMap<>();
+        for (Moment.Table table : sender.call(EntryCalls.tables(null, true)).tables()) {
+            if (table.size() != null) {
+                sizes.put(table.info().name().toString(), table.size());
+            }
+        }
+        return Collections.unmodifiableMap(sizes);
+    }
+
+    /**
+     * Like {@link BlockDbClient#erase}, with a report of the copies and the members that may still have the value.
+     *
+     * @param wait how long the server waits for the members of its cluster
+     */
+    public Map<String, Object> erase(Key key, long sequence, String reason, Duration wait) {
+        return sender.call(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, wait)
+                .in(ledger)
+                .within(wait.plus(sender.transport().timeout()))
+                .map(Fields::asMap));
+    }
+
+    /** The erasures of all ledgers, or only those whose bytes are not gone yet. */
+    public List<Erasure> erasures(boolean pendingOnly) {
+        return proofs.ofEachLedger(id -> AdminCalls.erasures(pendingOnly).in(id));
+    }
+
+    /**
+     * Makes the server write a backup, or bring one up to date.
+     *
+     * @param name its name in the server's {@code backup_dir}
+     * @param longest how long it may take
+     */
+    public BackupReport backup(String name, Duration longest) {
+        return sender.call(AdminCalls.backup(name).within(longest));
+    }
+
+    /** Like {@link BlockDbClient#verify}, for a part of the ledger, or against the checkpoints of the scope. */
+    public VerifyResult verify(VerifyScope scope, Duration longest) {
+        return sender.call(AdminCalls.verify(scope, null).within(longest).map(Answers::verified));
+    }
+
+    // ---- Signing keys
+
+    /** The keys that sign or have signed, of all ledgers. */
+    public List<LedgerKey> signingKeys() {
+        return proofs.ofEachLedger(id -> new ProofCalls(id, false).keys());
+    }
+
+    /**
+     * Changes the key that signs. Clients that check proofs then need the new key too.
+     *
+     * @param of the ledger, such as {@link Commit#ledgerId}
+     * @param lost whether no key can sign any more, so that nothing proves the new one
+     */
+    public KeyRotation rotateKey(LedgerId of, boolean lost) {
+        return sender.call(new ProofCalls(of, false).rotateKey(lost));
+    }
+
+    // ---- The server and its cluster
+
+    /** The server's {@code /health}, also if it is not healthy. */
+    public Map<String, Object> health() {
+        return report("/health");
+    }
+
+    /** The members of the cluster, its leader and its shards: {@code /cluster/status}. */
+    public Map<String, Object> clusterStatus() {
+        return report("/cluster/status");
+    }
+
+    /** The cluster's {@code /cluster/health}, also if it is not healthy. */
+    public Map<String, Object> clusterHealth() {
+        return report("/cluster/health");
+    }
+
+    /** The moves of shards that are under way or planned: {@code /cluster/balance}. */
+    public Map<String, Object> clusterBalance() {
+        return report("/cluster/balance");
+    }
+
+    private Map<String, Object> report(String path) {
+        return sender.call(AdminCalls.report(path).map(Fields::asMap));
+    }
+
+    /**
+     * Adds a running server to the cluster, and returns when it is a member.
+     *
+     * @param address its address for clients, such as {@code 10.0.0.4:8080}
+     * @param raftAddress its address for the other members, or null for the usual port
+     * @param longest how long it may take to copy the ledger
+     */
+    public void addMember(String node, String address, @Nullable String raftAddress, Duration longest) {
+        Fields unused = sender.call(AdminCalls.addMember(node, address, raftAddress).within(longest));
+    }
+
+    /**
+     * Removes a member from the cluster.
+     *
+     * @param longest how long it may take
+     * @throws RefusedException also while shards of the member still move. {@link #clusterStatus} shows them
+     */
+    public void removeMember(String node, Duration longest) {
+        Fields unused = sender.call(AdminCalls.removeMember(node).within(longest));
+    }
+}

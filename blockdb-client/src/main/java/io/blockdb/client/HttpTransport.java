@@ -1,0 +1,117 @@
+package io.blockdb.client;
+
+import io.blockdb.client.wire.Answer;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.Request;
+import io.blockdb.client.wire.Transport;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries requests with {@code java.net.http}. No thread waits for an answer.
+ *
+ * @param tokens called before every attempt; if it returns null, no token is sent
+ * @param timeout for one attempt, from sending to the end of the answer
+ * @param retryFor how long after the start of a call another attempt may start
+ */
+record HttpTransport(
+        HttpClient http,
+        Supplier<@Nullable String> tokens,
+        Duration timeout,
+        Duration retryFor,
+        int answerLengthMax,
+        Timing timing)
+        implements Transport {
+    @Override
+    public CompletableFuture<Answer> exchange(URI server, Request request, @Nullable String token) {
+        Duration longest = Objects.requireNonNullElse(request.timeout(), timeout);
+        CompletableFuture<HttpResponse<byte[]>> sent = send(server, request, token, head -> new BoundedBody(answerLengthMax));
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        // The timeout is set on a copy, because only cancelling the original ends the exchange.
+        CompletableFuture<?> unused = sent.copy()
+                .orTimeout(longest.toNanos(), TimeUnit.NANOSECONDS)
+                .whenComplete((response, failure) -> {
+                    if (failure == null) {
+                        answer.complete(answer(response, response.body()));
+                    } else {
+                        answer.completeExceptionally(explained(Task.cause(failure), server, request, longest));
+                    }
+                });
+        CompletableFuture<?> unusedToo = answer.whenComplete((value, failure) -> sent.cancel(true));
+        return answer;
+    }
+
+    <B> CompletableFuture<HttpResponse<B>> send(
+            URI server, Request request, @Nullable String token, HttpResponse.BodyHandler<B> handler) {
+        byte[] body = request.body();
+        HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(server + request.path()))
+                .header("User-Agent", "blockdb-client")
+                .method(
+                        request.method(),
+                        body == null ? HttpRequest.BodyPublishers.noBody() : HttpRequest.BodyPublishers.ofByteArray(body));
+        request.headers(token).forEach(builder::header);
+        return http.sendAsync(builder.build(), handler);
+    }
+
+    static Answer answer(HttpResponse<?> response, byte[] body) {
+        return Answer.of(
+                response.statusCode(),
+                response.headers().firstValue("Content-Type").orElse(null),
+                body,
+                response.headers().firstValue("Retry-After").orElse(null));
+    }
+
+    private static Throwable explained(Throwable cause, URI server, Request request, Duration longest) {
+        if (!(cause instanceof IOException) && !(cause instanceof TimeoutException)) {
+            return cause;
+        }
+        // The JDK has no separate exception for an answer that is not TLS.
+        boolean plain = cause instanceof SSLException && String.valueOf(cause.getMessage()).contains("nrecognized SSL message");
+        CallException.Kind kind = plain || cause instanceof SSLHandshakeException
+                ? CallException.Kind.UNUSABLE
+                : cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException
+                        ? CallException.Kind.NOT_SENT
+                        : CallException.Kind.UNANSWERED;
+        String what = cause instanceof TimeoutException
+                ? "no answer within " + longest.toMillis() + " ms"
+                : plain
+                        ? "the server does not use TLS at this address: use http:// instead of https://"
+                        : cause.getClass().getSimpleName() + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
+        return new CallException(kind, request, request + " at " + server + ": " + what, cause);
+    }
+
+    @Override
+    public @Nullable String token() {
+        return tokens.get();
+    }
+
+    @Override
+    public Backoff patience() {
+        return new Backoff(timing, retryFor);
+    }
+
+    @Override
+    public void after(Duration pause, Runnable attempt) {
+        timing.after(pause, attempt);
+    }
+
+    @Override
+    public String newIdempotencyKey() {
+        return timing.newIdempotencyKey();
+    }
+}

@@ -1,0 +1,198 @@
+package io.blockdb.client;
+
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.TxCalls;
+import io.blockdb.service.Detail;
+import io.blockdb.service.ErrorCode;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes that take effect together or not at all. Its reads see the database as it was at its begin, and its
+ * own writes. Its commit succeeds only if nothing that it has read has changed.
+ *
+ * <p>The server aborts a transaction that is not ended in time, usually within 30 seconds. If a read or a write gets no
+ * answer, the transaction is rolled back, and the call throws an {@link UnreachableException}.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class Transaction implements AutoCloseable {
+    private final Sender sender;
+    private final TxCalls calls;
+    private final Function<Commit, CompletableFuture<Commit>> check;
+    private boolean open = true;
+
+    /** The last failure after which a new transaction may succeed, or null. */
+    private @Nullable BlockDbClientException setback;
+
+    /** @param check fails if a commit belongs to another database */
+    Transaction(Sender sender, boolean readOnly, Function<Commit, CompletableFuture<Commit>> check) {
+        this.sender = sender;
+        this.calls = sender.call(TxCalls.begin(readOnly));
+        this.check = check;
+    }
+
+    /** Runs work in a transaction and commits it. After a setback it does so again, until the time is over. */
+    static <T extends @Nullable Object> T repeat(Sender sender, Supplier<Transaction> begin, Function<Transaction, T> work) {
+        Backoff backoff = sender.transport().patience();
+        while (true) {
+            Transaction transaction = begin.get();
+            Duration pause;
+            try (transaction) {
+                T result = work.apply(transaction);
+                Optional<Commit> unused = transaction.commit();
+                return result;
+            } catch (BlockDbClientException e) {
+                pause = e.equals(transaction.setback) ? backoff.next(null) : null;
+                if (pause == null) {
+                    throw e;
+                }
+            }
+            sender.pause(pause);
+        }
+    }
+
+    /** Its id, with which {@link BlockDbClient#bundle} proves it after the commit. */
+    public String id() {
+        return calls.id();
+    }
+
+    /**
+     * The newest value of a key; empty if it is absent. The sequence is -1 if this transaction has written it.
+     *
+     * @throws RefusedException if the value was erased, or the transaction has been aborted
+     */
+    public Optional<Row> get(Key key) {
+        return get(key, false);
+    }
+
+    /** Like {@link #get}, but locks the key until the end, and reads its present value. Other writers wait. */
+    public Optional<Row> getForUpdate(Key key) {
+        return get(key, true);
+    }
+
+    private Optional<Row> get(Key key, boolean lock) {
+        return call(calls.get(key.tableName(), key.bytes(), Detail.VALUE, lock)
+                .map(Answers::row)
+                .orEmpty(ErrorCode.NOT_FOUND));
+    }
+
+    /**
+     * The keys of a range, in pages of 100. The commit depends on the pages that were fetched.
+     *
+     * @throws IllegalArgumentException if the scan is reversed, or asks for an earlier state
+     */
+    public Iterable<Row> scan(Scan scan) {
+        if (scan.reverse() || scan.moment() != null) {
+            throw new IllegalArgumentException("a transaction scans only its own state, and only forwards");
+        }
+        TableName table = TableName.of(scan.table());
+        return () -> new Listing<>(cursor -> call(calls.scan(table, scan.range(), Detail.VALUE, cursor).map(Answers::rows)));
+    }
+
+    /** Puts a key at the commit. */
+    public void put(Key key, byte[] value) {
+        write(new Batch().put(key, value));
+    }
+
+    /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
+    public void put(Key key, String value) {
+        write(new Batch().put(key, value));
+    }
+
+    /** Like {@link #put(Key, byte[])}, with a lifetime as in {@link Batch#put(Key, byte[], Duration)}. */
+    public void put(Key key, byte[] value, Duration timeToLive) {
+        write(new Batch().put(key, value, timeToLive));
+    }
+
+    /** Deletes a key of a versioned table at the commit. */
+    public void delete(Key key) {
+        write(new Batch().delete(key));
+    }
+
+    private void write(Batch one) {
+        Fields unused = call(calls.write(one.writes().get(0)));
+    }
+
+    private <T> T call(Call<T> call) {
+        checkOpen();
+        try {
+            return sender.call(call);
+        } catch (RefusedException e) {
+            throw noted(e);
+        } catch (UnreachableException | OutcomeUnknownException e) {
+            open = false;
+            if (!sender.isClosed()) {
+                CompletableFuture<?> unused = sender.start(errand -> errand.send(calls.rollback()));
+            }
+            Throwable cause = e instanceof UnreachableException ? e : Objects.requireNonNull(e.getCause());
+            setback = new UnreachableException(cause.getMessage() + "; the transaction has written nothing", e);
+            throw setback;
+        }
+    }
+
+    private RefusedException noted(RefusedException refusal) {
+        if (refusal.isTransactionConflict()) {
+            setback = refusal;
+        }
+        return refusal;
+    }
+
+    /**
+     * Commits, and returns when that is durable. If the answer is lost, the client asks how the transaction has ended.
+     *
+     * @return the entry of {@code _tx} that records the commit; empty if the transaction has written nothing
+     * @throws RefusedException if nothing was written; see {@link RefusedException#isTransactionConflict}
+     * @throws OutcomeUnknownException if no server says how it has ended. Call this method again to ask again
+     */
+    public Optional<Commit> commit() {
+        checkOpen();
+        try {
+            Optional<Commit> commit = sender.await(errand -> calls.commit(errand)
+                    .thenCompose(written -> written.isEmpty()
+                            ? CompletableFuture.completedFuture(Optional.<Commit>empty())
+                            : check.apply(Answers.commit(written.get())).thenApply(Optional::of)));
+            open = false;
+            return commit;
+        } catch (RefusedException e) {
+            throw noted(e);
+        }
+    }
+
+    /**
+     * Ends the transaction without writing. Does nothing if it has ended.
+     *
+     * @throws RefusedException if a commit whose answer was lost has succeeded
+     */
+    public void rollback() {
+        if (open) {
+            open = false;
+            Fields unused = sender.call(calls.rollback());
+        }
+    }
+
+    /** Like {@link #rollback}, but it does not fail, because the server aborts the transaction in any case. */
+    @Override
+    public void close() {
+        try {
+            if (!sender.isClosed()) {
+                rollback();
+            }
+        } catch (BlockDbClientException unanswered) {
+            // The transaction's timeout frees its locks.
+        }
+    }
+
+    private void checkOpen() {
+        if (!open) {
+            throw new IllegalStateException("the transaction has ended: begin a new one");
+        }
+    }
+}

@@ -1,0 +1,226 @@
+package io.blockdb.client.wire;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BackupReport;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Erasure;
+import io.blockdb.db.IndexInfo;
+import io.blockdb.db.RootClaim;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.VerifyScope;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.VerifierKey;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The calls that manage tables, indexes, erasures, backups and the cluster, and those for reports. */
+public final class AdminCalls {
+    private AdminCalls() {}
+
+    /** Creates a table. Creating it again in the same way changes nothing. */
+    public static Call<Fields> createTable(String table, TablePolicy policy, boolean erasable) {
+        return done(Request.post("/api/v1/tables", Request.Repeat.SAFE_WRITE, json -> {
+            json.writeStringField("name", table);
+            json.writeStringField("policy", policy.toString());
+            json.writeBooleanField("erasable", erasable);
+        }));
+    }
+
+    /** Alters a table. A late repetition could undo a change that somebody else has made. */
+    public static Call<Fields> alterTable(String table, boolean erasable) {
+        byte[] body = JsonTree.write(json -> json.writeBooleanField("erasable", erasable));
+        return done(new Request("PATCH", "/api/v1/tables", body, Request.Repeat.UNSAFE_WRITE).segment(table));
+    }
+
+    /** Declares an index, which the server builds in the background. Declaring it again changes nothing. */
+    public static Call<Fields> createIndex(String table, String name, String fields, boolean unique) {
+        return done(Request.post("/api/v1/indexes", Request.Repeat.SAFE_WRITE, json -> {
+            json.writeStringField("table", table);
+            json.writeStringField("name", name);
+            json.writeStringField("fields", fields);
+            json.writeBooleanField("unique", unique);
+        }));
+    }
+
+    /** Deletes an index. A late repetition could delete one that somebody else has declared. */
+    public static Call<Fields> deleteIndex(String table, String name) {
+        return done(Request.delete("/api/v1/indexes", Request.Repeat.UNSAFE_WRITE).segment(name).with("table", table));
+    }
+
+    /** Reads the commit of one entry. */
+    public static Commit commit(Fields done) throws IOException, MalformedException {
+        return Writer.written(done, 1).commit();
+    }
+
+    /** The declared indexes. */
+    public static Call<List<IndexInfo>> indexes() {
+        return Request.get("/api/v1/indexes")
+                .reading(all -> all.objects(
+                        "indexes",
+                        each -> new IndexInfo(
+                                TableName.of(each.text("table")),
+                                each.text("name"),
+                                each.text("fields"),
+                                each.truth("unique"),
+                                each.count("sequence_number"),
+                                each.count("indexed"),
+                                each.count("entries"),
+                                each.count("bytes"))));
+    }
+
+    /**
+     * Erases a value. Erasing it again changes nothing.
+     *
+     * @param wait how long to wait for the members of a cluster; null for the server's default
+     */
+    public static Call<Fields> erase(TableName table, byte[] key, long sequence, String reason, @Nullable Duration wait) {
+        return done(Request.post("/api/v1/erase", Request.Repeat.SAFE_WRITE, json -> {
+                    json.writeStringField("table", table.toString());
+                    json.writeStringField("key", Request.base64(key));
+                    json.writeStringField("encoding", "base64");
+                    json.writeNumberField("sequence_number", sequence);
+                    json.writeStringField("reason", reason);
+                    if (wait != null) {
+                        json.writeNumberField("wait_ms", wait.toMillis());
+                    }
+                })
+                .slow());
+    }
+
+    /** The erasures of one ledger. */
+    public static Call<List<Erasure>> erasures(boolean pendingOnly) {
+        return Request.get("/api/v1/erasures")
+                .with("pending", pendingOnly)
+                .reading(all -> all.objects(
+                        "erasures",
+                        each -> new Erasure(
+                                each.count("sequence_number"),
+                                each.count("erased_sequence"),
+                                TableName.of(each.text("table")),
+                                each.bytes("key"),
+                                each.text("reason"),
+                                each.text("author", ""),
+                                each.count("timestamp"),
+                                each.truth("pending"))));
+    }
+
+    /** Makes the server write a backup with a name to its directory for backups. */
+    public static Call<BackupReport> backup(String name) {
+        return Request.post("/api/v1/backup", Request.Repeat.UNSAFE_WRITE, json -> json.writeStringField("name", name))
+                .slow()
+                .reading(done -> done.has("shards")
+                        ? BackupReport.ofShards(done.objects("shards", AdminCalls::backup))
+                        : backup(done));
+    }
+
+    private static BackupReport backup(Fields done) throws IOException {
+        return new BackupReport(
+                LedgerId.parse(done.text("ledger_id")),
+                done.number("blocks"),
+                done.number("entries"),
+                done.number("checkpoint_size"),
+                done.text("not_signed", ""),
+                (int) done.number("files_kept"),
+                (int) done.number("files_linked"),
+                (int) done.number("files_copied"),
+                done.number("bytes_copied"),
+                done.number("erased_kept"),
+                done.truth("with_keys"),
+                done.truth("recorded"));
+    }
+
+    /**
+     * Makes the server verify its ledger, or all shards of its cluster.
+     *
+     * @param remembered a further checkpoint that the ledger must continue, or null
+     */
+    public static Call<Fields> verify(VerifyScope scope, @Nullable Checkpoint remembered) {
+        TableName table = scope.table();
+        byte[] key = scope.key();
+        return done(Request.post("/verify", Request.Repeat.READ, json -> {
+                    if (scope.fromHeight() > 0) {
+                        json.writeNumberField("from", scope.fromHeight());
+                    }
+                    if (scope.quick()) {
+                        json.writeBooleanField("quick", true);
+                    }
+                    if (table != null) {
+                        json.writeStringField("table", table.toString());
+                    }
+                    if (key != null) {
+                        json.writeStringField("key", Request.base64(key));
+                        json.writeStringField("encoding", "base64");
+                    }
+                    if (remembered != null) {
+                        json.writeStringField("checkpoint", remembered.note());
+                    }
+                    if (!scope.claims().isEmpty()) {
+                        claims(json, scope.claims());
+                    }
+                })
+                .slow());
+    }
+
+    /** A request has one set of keys for all checkpoints. */
+    private static void claims(JsonGenerator json, List<RootClaim> claims) throws IOException {
+        json.writeArrayFieldStart("checkpoints");
+        for (RootClaim claim : claims) {
+            json.writeString(claim.checkpoint().note());
+        }
+        json.writeEndArray();
+        json.writeArrayFieldStart("checkpoint_names");
+        for (RootClaim claim : claims) {
+            json.writeString(claim.source());
+        }
+        json.writeEndArray();
+        List<VerifierKey> keys = claims.get(0).keys();
+        if (!keys.isEmpty()) {
+            json.writeStringField("verifier_keys", keys.stream().map(Object::toString).collect(Collectors.joining(",")));
+        }
+    }
+
+    /** The statistics. */
+    public static Call<Fields> stats() {
+        return done(Request.get("/stats"));
+    }
+
+    /**
+     * A report such as {@code /health} or {@code /cluster/status}. A server that is not well answers
+     * with another status, but with the same fields.
+     */
+    public static Call<Fields> report(String path) {
+        return new Call<>(
+                Request.get(path), Answer::fields, problem -> !problem.ours() && problem.status() == 503);
+    }
+
+    /**
+     * Adds a running server to the cluster, and ends when it is a member.
+     *
+     * @param raftAddress its address for the other members, or null for the usual port
+     */
+    public static Call<Fields> addMember(String node, String address, @Nullable String raftAddress) {
+        return done(Request.post("/cluster/add", Request.Repeat.SAFE_WRITE, json -> {
+                    json.writeStringField("node_id", node);
+                    json.writeStringField("address", address);
+                    if (raftAddress != null) {
+                        json.writeStringField("raft_address", raftAddress);
+                    }
+                })
+                .slow());
+    }
+
+    /** Removes a member from the cluster, and ends when that is committed. */
+    public static Call<Fields> removeMember(String node) {
+        return done(Request.delete("/cluster/remove", Request.Repeat.UNSAFE_WRITE).segment(node).slow());
+    }
+
+    static Call<Fields> done(Request request) {
+        return request.reading(fields -> fields);
+    }
+}

@@ -1,0 +1,152 @@
+package io.blockdb.client.wire;
+
+import io.blockdb.proof.MalformedException;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rule for retries. A call is repeated until it is answered, until repeating it would not be safe or useful, or
+ * until its program has no more {@linkplain Transport.Patience patience}.
+ *
+ * <p>Once an attempt may have reached a server, a later refusal proves that nothing was written only if the ledger
+ * itself decided it. A server that refuses at the door says nothing about an earlier attempt.
+ *
+ * <p>Threading: attempts run one after another.
+ */
+final class Attempts<T> implements Runnable, BiConsumer<Answer, Throwable> {
+    private final Errand errand;
+    private final Connection connection;
+    private final Transport transport;
+    private final Call<T> call;
+    private final Request request;
+    private final Transport.Patience patience;
+    private final CompletableFuture<T> result = new CompletableFuture<>();
+    private URI server;
+    private @Nullable String token;
+    private boolean tokenRenewed;
+    private boolean mayHaveArrived;
+
+    Attempts(Errand errand, Connection connection, Call<T> call) {
+        this.errand = errand;
+        this.connection = connection;
+        this.transport = connection.transport();
+        this.call = call;
+        this.request = call.request();
+        this.patience = transport.patience();
+        this.server = connection.server();
+    }
+
+    CompletableFuture<T> start() {
+        run();
+        return result;
+    }
+
+    /** Makes an attempt. */
+    @Override
+    public void run() {
+        try {
+            server = connection.server();
+            token = transport.token();
+            CompletableFuture<?> unused = errand.exchange(server, request, token).whenComplete(this);
+        } catch (RuntimeException e) {
+            result.completeExceptionally(e);
+        }
+    }
+
+    /** Takes the end of an attempt. */
+    @Override
+    public void accept(@Nullable Answer answer, @Nullable Throwable failure) {
+        try {
+            if (failure == null) {
+                answered(Objects.requireNonNull(answer));
+            } else if (Task.cause(failure) instanceof CallException unanswered) {
+                connection.avoid(server);
+                boolean sent = unanswered.kind() == CallException.Kind.UNANSWERED;
+                again(unanswered, sent, unanswered.kind() != CallException.Kind.UNUSABLE);
+            } else {
+                result.completeExceptionally(failure);
+            }
+        } catch (RuntimeException | Error e) {
+            result.completeExceptionally(e);
+        }
+    }
+
+    private void answered(Answer answer) {
+        boolean wrongType = request.accept().equals(Request.JSON) && !answer.isJson();
+        if (!answer.isGood() || wrongType) {
+            Problem problem = Problem.of(answer);
+            Predicate<Problem> accepted = call.accepted();
+            if (wrongType || accepted == null || !accepted.test(problem)) {
+                refused(new CallException(request, server, problem), problem);
+                return;
+            }
+        }
+        T read;
+        try {
+            read = call.reader().read(answer);
+        } catch (IOException | MalformedException | IllegalArgumentException e) {
+            String message = "the answer of " + Connection.place(server) + " is not understood: " + e.getMessage();
+            again(new CallException(CallException.Kind.MALFORMED, request, message, e), true, true);
+            return;
+        }
+        result.complete(read);
+    }
+
+    private void refused(CallException refusal, Problem problem) {
+        int status = problem.status();
+        if (status < 400) {
+            again(refusal, true, true);
+        } else if (status == 401 && !tokenRenewed && token != null && !token.equals(transport.token())) {
+            tokenRenewed = true;
+            run();
+        } else if (status == 503) {
+            // A BlockDB server answers this only if nothing was written. A proxy may not know.
+            connection.avoid(server);
+            again(refusal, !problem.ours(), true);
+        } else if (status == 502 || status == 504 || (status == 500 && request.writes())) {
+            connection.avoid(server);
+            again(refusal, true, !request.writes() || !Boolean.FALSE.equals(problem.retrySafe()));
+        } else {
+            mayHaveArrived &= !isTheLedgers(problem);
+            again(refusal, false, problem.isPassing());
+        }
+    }
+
+    /**
+     * Whether the ledger or the request itself caused a refusal, so that no earlier attempt has written either. That a
+     * key exists is not enough without an idempotency key: a caller who may not read gets this answer also if the value
+     * is that of the earlier attempt.
+     */
+    private boolean isTheLedgers(Problem problem) {
+        int status = problem.status();
+        if (!problem.ours() || status >= 500 || status == 401 || status == 403 || problem.isPassing()) {
+            return false;
+        }
+        return request.idempotencyKey() != null || (status != 404 && problem.code() != ErrorCode.DUPLICATE_KEY);
+    }
+
+    /**
+     * Makes another attempt, or fails.
+     *
+     * @param arrived whether this attempt may have been carried out
+     * @param useful whether another attempt may end differently
+     */
+    private void again(CallException failure, boolean arrived, boolean useful) {
+        mayHaveArrived |= arrived;
+        boolean safe = !arrived || request.repeat() != Request.Repeat.UNSAFE_WRITE;
+        Duration pause = safe && useful ? patience.pauseAfter(failure) : null;
+        if (pause == null) {
+            result.completeExceptionally(failure.inDoubt(request.writes() && mayHaveArrived));
+        } else {
+            transport.after(pause, this);
+        }
+    }
+}

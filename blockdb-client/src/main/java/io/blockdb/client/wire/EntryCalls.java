@@ -1,0 +1,179 @@
+package io.blockdb.client.wire;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.TableSize;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Place;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The calls that read entries. Their {@code at} is a height, a cut or a time as a text, or null for the present. */
+public final class EntryCalls {
+    private EntryCalls() {}
+
+    /**
+     * The tables of a moment.
+     *
+     * @param cut the moment; null if the database has no block
+     * @param entries the number of its entries
+     */
+    public record Tables(List<Moment.Table> tables, @Nullable Cut cut, long entries) {}
+
+    /**
+     * An entry that a watch delivers.
+     *
+     * @param entry it, without its block. Its ledger is empty without shards
+     */
+    public record Watched(Entry entry, long height, long timestamp, String author) {}
+
+    /** The newest entry of a key. The server refuses if the key is absent, or if its value was erased. */
+    public static Call<Entry> get(TableName table, byte[] key, @Nullable Object at, Detail detail) {
+        return Request.get("/api/v1/get")
+                .key(table, key)
+                .with("at", at)
+                .reading(found -> found(found, table, key, found.count("sequence_number"), detail));
+    }
+
+    /** Reads the answer to a get, which must be about the key that was asked for. */
+    static Entry found(Fields found, TableName table, byte[] key, long sequence, Detail detail) throws IOException {
+        if (!table.equals(found.tableOrNull()) || !Arrays.equals(key, found.bytes("key"))) {
+            throw new IOException("it is about a different key than the one requested");
+        }
+        return entry(found, table, key, sequence, "", detail);
+    }
+
+    /** A page of the revisions of a key, oldest first. The server refuses if the key was never written. */
+    public static Call<Selection.Page> history(
+            TableName table, byte[] key, @Nullable String cursor, @Nullable Integer limit) {
+        Request request = Request.get("/api/v1/history").key(table, key).with("cursor", cursor).with("limit", limit);
+        return request.reading(page -> {
+            String ledger = page.text("ledger_id", "");
+            return Selection.Page.of(
+                    page,
+                    page.objects(
+                            "revisions",
+                            each -> entry(each, table, key, each.count("sequence_number"), ledger, Detail.AUTHOR)));
+        });
+    }
+
+    /** The tables, sorted by name. */
+    public static Call<Tables> tables(@Nullable Object at, boolean sizes) {
+        return Request.get("/api/v1/tables")
+                .with("at", at)
+                .with("sizes", sizes)
+                .reading(all ->
+                        new Tables(all.objects("tables", EntryCalls::table), cut(all), all.number("entries", 0)));
+    }
+
+    private static Moment.Table table(Fields table) throws IOException {
+        return new Moment.Table(
+                tableInfo(table),
+                table.has("entries") ? new TableSize(table.count("entries"), table.truth("entries_estimated")) : null);
+    }
+
+    /** Reads the properties of a table. */
+    public static TableInfo tableInfo(Fields table) throws IOException {
+        return new TableInfo(
+                TableName.of(table.text("name")),
+                TablePolicy.parse(table.text("policy")),
+                table.truth("erasable"),
+                table.truth("declared"));
+    }
+
+    /**
+     * The request for the events of new entries.
+     *
+     * @param table a table, or {@code *} for all except system tables
+     * @param ledger the only ledger, or null for all
+     * @param from the first sequence, or null to begin now
+     * @param lastEventId the event after which to go on, or null. It takes the place of {@code from}
+     */
+    public static Request watch(
+            String table,
+            byte @Nullable [] key,
+            byte @Nullable [] prefix,
+            @Nullable String ledger,
+            @Nullable Long from,
+            boolean values,
+            @Nullable String lastEventId) {
+        return Request.get("/api/v1/watch")
+                .with("table", table)
+                .with("key", key)
+                .with("prefix", prefix)
+                .with("ledger", ledger)
+                .with("from", lastEventId == null ? from : null)
+                .with("values", values)
+                .with("encoding", "base64")
+                .behind(lastEventId)
+                .accepting("text/event-stream");
+    }
+
+    /** Reads an event of the type {@code entry}. */
+    public static Watched watched(ServerEvent event) throws IOException {
+        try {
+            Fields fields = event.fields();
+            TableName table = TableName.of(fields.text("table"));
+            return new Watched(
+                    entry(fields, table, fields.bytes("key"), fields.count("sequence_number"), "", Detail.KEY),
+                    fields.count("height"),
+                    fields.count("timestamp"),
+                    fields.text("author", ""));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IOException("an event is not understood: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Reads an entry. An older server names no author.
+     *
+     * @param sequence -1 if a transaction has yet to commit it
+     * @param ledger its ledger, unless it names one
+     */
+    static Entry entry(Fields fields, TableName table, byte[] key, long sequence, String ledger, Detail detail)
+            throws IOException {
+        String kind = fields.text("kind", "put");
+        long erasure = fields.number("erasure_sequence", -1);
+        Revision.State state =
+                switch (kind) {
+                    case "delete" -> Revision.State.DELETED;
+                    case "put" -> erasure >= 0 || fields.isNull("value") ? Revision.State.ERASED : Revision.State.PRESENT;
+                    default -> throw new IOException("an entry has the kind '" + kind + "', not put or delete");
+                };
+        boolean valued = state == Revision.State.PRESENT && (detail.has(Detail.VALUE) || fields.has("value"));
+        byte[] value = valued ? fields.bytes("value") : null;
+        return new Entry(
+                new Revision(table, key, sequence, state, value, fields.number("expires_at", 0), erasure),
+                fields.text("ledger_id", ledger),
+                sequence >= 0 && detail.has(Detail.PLACE) ? place(fields) : null,
+                sequence >= 0 && detail.has(Detail.AUTHOR) && fields.has("author")
+                        ? new Entry.Author(fields.text("author"), fields.textOrNull("author_name"))
+                        : null);
+    }
+
+    static Place place(Fields fields) throws IOException {
+        return new Place(fields.count("height"), Hash.parse(fields.text("block_hash")), fields.count("timestamp"));
+    }
+
+    /** The moment that a listing has read; null if it names none. */
+    static @Nullable Cut cut(Fields listing) throws IOException {
+        List<Long> heights = new ArrayList<>();
+        if (listing.has("cut")) {
+            for (String height : listing.text("cut").split("\\.", -1)) {
+                heights.add(Long.valueOf(height));
+            }
+        } else if (listing.number("height", -1) >= 0) {
+            heights.add(listing.number("height"));
+        }
+        return heights.isEmpty() ? null : new Cut(heights);
+    }
+}

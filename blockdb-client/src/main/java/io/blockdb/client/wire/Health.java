@@ -1,0 +1,56 @@
+package io.blockdb.client.wire;
+
+import io.blockdb.db.Clocks;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that a server reports.
+ *
+ * @param status such as {@code healthy}
+ * @param version the server's version
+ * @param cause why it is not healthy, or null
+ * @param warnings what its operator should know, such as that it listens without TLS
+ * @param height the height of its newest block, or -1 if there is none
+ * @param entries number of its entries
+ * @param time the time from which it counts lifetimes, in microseconds since the Unix epoch
+ */
+public record Health(
+        String status,
+        String version,
+        @Nullable String cause,
+        List<String> warnings,
+        long height,
+        long entries,
+        long time) {
+    /** Whether the server reads and writes. */
+    public boolean isHealthy() {
+        return status.equals("healthy");
+    }
+
+    /**
+     * The time of the server's clock or of its newest block, whichever is later. If an older server reports neither,
+     * the time of this machine.
+     */
+    private static long time(Fields fields) throws IOException {
+        if (!fields.has("clock")) {
+            return Clocks.now(0).time();
+        }
+        Fields clock = fields.object("clock");
+        return Math.max(clock.number("time"), clock.number("newest_block"));
+    }
+
+    /** Asks a server for its state, healthy or not. */
+    public static Call<Health> call() {
+        return AdminCalls.report("/health")
+                .map(fields -> new Health(
+                        fields.text("status"),
+                        fields.text("version", "unknown"),
+                        fields.textOrNull("cause"),
+                        fields.items("warnings", String.class),
+                        fields.number("blockchain_height"),
+                        fields.number("total_records", 0),
+                        time(fields)));
+    }
+}

@@ -1,0 +1,103 @@
+package io.blockdb.client.wire;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.ErrorCode;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls for proofs and keys. They check the form of an answer, and prove nothing.
+ *
+ * @param ledger the ledger to ask; null for the only one, shard 0, or the shard of a key
+ * @param cosigned whether all members that hold the ledger should sign
+ */
+public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
+    /** The calls without a ledger, which one member signs. */
+    public static final ProofCalls USUAL = new ProofCalls(null, false);
+
+    private static final String TEXT = "text/plain, application/problem+json";
+
+    private <T> Call<T> signed(Request request, Call.Reader<byte[], T> parser) {
+        request.with("ledger", ledger).with("cosigned", cosigned).slow();
+        return Call.of(request, answer -> parser.read(answer.body()));
+    }
+
+    /** The receipt of an entry of a key, or with null of its newest one. */
+    public Call<Receipt> receipt(TableName table, byte[] key, @Nullable Long sequence) {
+        return signed(Request.get("/api/v1/receipt").key(table, key).with("sequence", sequence), Receipt::parse);
+    }
+
+    /** The receipt of any entry. It needs the right to read the whole ledger. */
+    public Call<Receipt> receipt(long sequence) {
+        return signed(Request.get("/api/v1/ledger/receipt").with("sequence", sequence), Receipt::parse);
+    }
+
+    /** The receipt of the layout; empty without shards. A release without shards forbids the question to most. */
+    public Call<Optional<Receipt>> layout() {
+        return receipt(ShardLayout.TABLE, ShardLayout.KEY.getBytes(StandardCharsets.UTF_8), null)
+                .orEmpty(ErrorCode.NOT_FOUND, ErrorCode.FORBIDDEN);
+    }
+
+    /** The bundle of a transaction. */
+    public Call<Bundle> bundle(String transaction) {
+        return signed(Request.get("/api/v1/tx").segment(transaction).segment("receipt"), Bundle::parse);
+    }
+
+    /** The newest checkpoint, with at least a number of blocks. */
+    public Call<Checkpoint> checkpoint(long atLeast) {
+        Request request = Request.get("/api/v1/ledger/checkpoint").with("at_least", atLeast == 0 ? null : atLeast);
+        return signed(request.accepting(TEXT), Checkpoint::parse);
+    }
+
+    /** The proof that the first {@code from} blocks are unchanged among the first {@code to}. */
+    public Call<GrowthProof> consistency(long from, long to) {
+        Request request = Request.get("/api/v1/ledger/consistency").with("from", from).with("to", to);
+        return Call.of(request, answer -> GrowthProof.parse(answer.body())).in(ledger);
+    }
+
+    /** The keys that sign or have signed, oldest first. */
+    public Call<List<LedgerKey>> keys() {
+        return Request.get("/api/v1/ledger/keys")
+                .reading(all -> all.objects(
+                        "keys",
+                        each -> new LedgerKey(
+                                VerifierKey.parse(each.text("vkey")),
+                                each.text("node"),
+                                each.count("sequence_number"),
+                                each.count("height"),
+                                each.number("retired_at_height", -1))))
+                .in(ledger);
+    }
+
+    /** Changes the key that signs. With {@code lost}, nothing proves the new one. */
+    public Call<KeyRotation> rotateKey(boolean lost) {
+        JsonTree.Content body = json -> json.writeBooleanField("lost", lost);
+        Request request = Request.post("/api/v1/ledger/keys/rotate", Request.Repeat.UNSAFE_WRITE, body);
+        return Call.of(request.slow(), ProofCalls::rotation).in(ledger);
+    }
+
+    private static KeyRotation rotation(Answer answer) throws IOException, MalformedException {
+        Fields done = answer.success();
+        List<VerifierKey> retired = new ArrayList<>();
+        for (String key : done.items("retired", String.class)) {
+            retired.add(VerifierKey.parse(key));
+        }
+        byte[] handover = JsonTree.extract(answer.body(), "handover");
+        return new KeyRotation(
+                VerifierKey.parse(done.text("vkey")), retired, handover == null ? null : Receipt.parse(handover));
+    }
+}

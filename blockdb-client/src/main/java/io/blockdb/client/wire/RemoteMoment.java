@@ -1,0 +1,258 @@
+package io.blockdb.client.wire;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import io.blockdb.db.ErasedException;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
+import io.blockdb.service.At;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Entry;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
+import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.Scan;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A database on a server at one moment. For the present, the first listing fixes the moment. So a lone get or history
+ * takes one request.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class RemoteMoment implements Moment {
+    private static final int FIRST_PAGE = 100;
+
+    /** Each revision may have a value of 4 MiB. */
+    private static final int HISTORY_PAGE = 50;
+
+    private final RemoteStore store;
+    private final @Nullable LedgerId ledger;
+
+    /** Null until the moment is fixed. */
+    private @Nullable Cut cut;
+
+    private RemoteMoment(RemoteStore store, @Nullable LedgerId ledger, @Nullable Cut cut) {
+        this.store = store;
+        this.ledger = ledger;
+        this.cut = cut;
+    }
+
+    static RemoteMoment of(RemoteStore store, @Nullable LedgerId ledger, At at) throws IOException {
+        Cut cut = at.cut();
+        Long micros = at.micros();
+        RemoteMoment moment = new RemoteMoment(store, ledger, cut);
+        if (micros != null) {
+            moment.cut = moment.ask(EntryCalls.tables(TimeText.of(micros), false)).cut();
+        } else if (cut != null && cut.hasShards()) {
+            EntryCalls.Tables unused = moment.listTables(false);
+        }
+        return moment;
+    }
+
+    private <T> T ask(Call<T> call) throws IOException {
+        try {
+            return store.ask(call.in(ledger));
+        } catch (CallException e) {
+            if (e.code() == ErrorCode.NOT_FOUND && !isAbsentKey(e)) {
+                throw new NoSuchMomentException(new IllegalArgumentException(e.getMessage(), e));
+            }
+            throw e;
+        }
+    }
+
+    /** Only its message tells an absent key from an absent moment. */
+    private boolean isAbsentKey(CallException failure) {
+        return failure.code() == ErrorCode.NOT_FOUND
+                && (String.valueOf(failure.getMessage()).startsWith("Key ")
+                        || !failure.request().path().matches(".*[?&]at=.*"));
+    }
+
+    /** The moment of a table. System tables are those of the first ledger. */
+    private @Nullable Object at(TableName table) {
+        return cut != null && table.isSystem() ? (Object) cut.height(0) : cut;
+    }
+
+    private void fix(@Nullable Cut read) {
+        cut = cut == null ? read : cut;
+    }
+
+    private EntryCalls.Tables listTables(boolean sizes) throws IOException {
+        EntryCalls.Tables tables = ask(EntryCalls.tables(cut, sizes));
+        fix(tables.cut());
+        return tables;
+    }
+
+    @Override
+    public Cut cut() throws IOException {
+        Cut known = cut == null ? listTables(false).cut() : cut;
+        return known == null ? new Cut(List.of(-1L)) : known;
+    }
+
+    @Override
+    public long entries() throws IOException {
+        return listTables(false).entries();
+    }
+
+    @Override
+    public List<Table> tables(boolean sizes) throws IOException {
+        return listTables(sizes).tables();
+    }
+
+    @Override
+    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+        try {
+            return ask(EntryCalls.get(table, key, at(table), detail));
+        } catch (CallException e) {
+            if (isAbsentKey(e)) {
+                return null;
+            }
+            throw e;
+        } catch (ErasedException erased) {
+            return RemoteTx.erased(erased, () -> scan(Scan.of(table, only(key), detail)));
+        }
+    }
+
+    static KeyRange only(byte[] key) {
+        return through(key, key);
+    }
+
+    private static KeyRange through(byte[] first, byte[] last) {
+        return KeyRange.between(first, Arrays.copyOf(last, last.length + 1));
+    }
+
+    /** Lists the keys from the first to the last. After many other keys, it begins a new listing at the next one. */
+    @Override
+    public List<@Nullable Revision> getAll(TableName table, List<byte[]> keys) throws IOException {
+        List<@Nullable Revision> all = new ArrayList<>();
+        while (all.size() < keys.size()) {
+            Entries entries = scan(Scan.of(table, through(keys.get(all.size()), keys.get(keys.size() - 1)), Detail.VALUE));
+            for (int others = 0; all.size() < keys.size() && others < FIRST_PAGE; others++) {
+                Revision listed = entries.next() ? entries.entry().revision() : null;
+                while (all.size() < keys.size()) {
+                    int order = listed == null ? -1 : Arrays.compareUnsigned(keys.get(all.size()), listed.key());
+                    if (order > 0) {
+                        break;
+                    }
+                    all.add(order == 0 ? listed : null);
+                    others = 0;
+                }
+            }
+        }
+        return all;
+    }
+
+    /** Asks for a page of a length, or for one of the usual length if the server refuses so long a page. */
+    private Selection.Page page(Function<@Nullable Integer, Call<Selection.Page>> call, int length) throws IOException {
+        Selection.Page page;
+        try {
+            page = ask(call.apply(Math.min(length, Selection.PAGE_MAX)));
+        } catch (IllegalArgumentException e) {
+            page = ask(call.apply(null));
+        }
+        fix(page.cut());
+        return page;
+    }
+
+    @Override
+    public Entries scan(Scan scan) {
+        Selection listing = Selection.scan(scan.table(), scan.range(), scan.reverse(), scan.expired());
+        return new PagedEntries(cursor -> page(
+                limit -> listing.page(scan.detail(), at(scan.table()), cursor, limit),
+                cursor == null ? Math.max(1, Math.min(scan.expected(), FIRST_PAGE)) : Selection.PAGE_MAX));
+    }
+
+    @Override
+    public long count(TableName table, KeyRange range, Runnable goingOn) throws IOException {
+        long count = 0;
+        String cursor = null;
+        do {
+            goingOn.run();
+            Selection.Page part = ask(Selection.scan(table, range, false, false).count(at(table), cursor));
+            fix(part.cut());
+            count += part.count();
+            cursor = part.cursor();
+        } while (cursor != null);
+        return count;
+    }
+
+    /** A position is the number of entries to leave out, a space, and the cursor of their page. */
+    @Override
+    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+        goingOn.run();
+        Long scanMax = query.scanMax() == Query.SCAN_MAX ? null : query.scanMax();
+        Selection listing = Selection.find(query.table(), query.where(), query.order(), scanMax);
+        if (query.isCounting()) {
+            Selection.Page counted = ask(listing.count(at(query.table()), null));
+            return new Matches(List.of(), null, counted.count(), counted.examined(), counted.index());
+        }
+        byte[] after = query.after();
+        String[] position = (after == null ? "0 " : new String(after, StandardCharsets.UTF_8)).split(" ", 2);
+        int seen = Integer.parseInt(position[0]);
+        String cursor = position[position.length - 1];
+        Selection.Page page = page(
+                limit -> listing.page(detail, at(query.table()), cursor.isEmpty() ? null : cursor, limit),
+                seen + query.limit());
+        List<Matches.Hit> hits = new ArrayList<>();
+        for (int i = seen; i < page.entries().size(); i++) {
+            Entry entry = page.entries().get(i);
+            Revision revision = entry.revision();
+            hits.add(new Matches.Hit(revision.key(), revision.sequence(), position(i + 1, cursor), () -> entry));
+        }
+        String next = page.cursor();
+        return new Matches(hits, next == null ? null : position(0, next), hits.size(), page.examined(), page.index());
+    }
+
+    private static byte[] position(int seen, String cursor) {
+        return (seen + " " + cursor).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** A server lists a history from its beginning, and as it is now. */
+    @Override
+    public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
+        Cut fixed = cut;
+        boolean spread = fixed != null && fixed.hasShards() && !table.isSystem();
+        long lastSequence = spread ? sequenceOf(table, key) : Long.MAX_VALUE;
+        long lastHeight = fixed == null || spread ? Long.MAX_VALUE : fixed.height(0);
+        Entries all = new PagedEntries(cursor -> page(limit -> EntryCalls.history(table, key, cursor, limit), HISTORY_PAGE));
+        List<Entry> revisions = new ArrayList<>();
+        long bytes = 0;
+        try {
+            while (all.next() && all.sequence() <= lastSequence && all.entry().requirePlace().height() <= lastHeight) {
+                if (revisions.size() == countMax || (bytes >= bytesMax && !revisions.isEmpty())) {
+                    return new History(revisions, all.sequence());
+                }
+                if (all.sequence() >= from) {
+                    byte[] value = all.entry().revision().value();
+                    bytes += value == null ? 0 : value.length;
+                    revisions.add(all.entry());
+                }
+            }
+        } catch (CallException e) {
+            if (!isAbsentKey(e)) {
+                throw e;
+            }
+        }
+        return new History(revisions, -1);
+    }
+
+    /**
+     * The sequence of a key at the cut, or -1 if it is absent there. Heights do not tell: a transaction that is inside
+     * the cut may write the key in a later block.
+     */
+    private long sequenceOf(TableName table, byte[] key) throws IOException {
+        Entries found = scan(new Scan(table, only(key), Detail.KEY, false, true, 1));
+        return found.next() ? found.sequence() : -1;
+    }
+}

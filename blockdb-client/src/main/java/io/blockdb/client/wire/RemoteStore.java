@@ -1,0 +1,135 @@
+package io.blockdb.client.wire;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Condition;
+import io.blockdb.db.Operation;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.service.At;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
+import io.blockdb.service.Tx;
+import io.blockdb.service.Written;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A database behind a server. It reports refusals with the engine's own exceptions. The server decides who the author
+ * of a write is, and what a transaction is called.
+ *
+ * <p>Threading: any thread. Reads wait for the server in the thread that calls them.
+ */
+public final class RemoteStore implements Store {
+    private final Connection connection;
+    private final @Nullable LedgerId ledger;
+    private final Writer writer = new Writer();
+
+    /** @param ledger the only ledger to read, or null for the whole database */
+    public RemoteStore(Connection connection, @Nullable LedgerId ledger) {
+        this.connection = connection;
+        this.ledger = ledger;
+    }
+
+    /** Sends a call, and waits for its result. */
+    public <T> T ask(Call<T> call) throws IOException {
+        try {
+            return Task.await(errand().send(call));
+        } catch (CallException e) {
+            throw Refusal.of(e);
+        }
+    }
+
+    Errand errand() {
+        return new Errand(connection);
+    }
+
+    /** A write that fails as one of the engine does. */
+    static <T> CompletableFuture<T> refusing(CompletableFuture<T> write) {
+        return write.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                Task.cause(failure) instanceof CallException refusal ? Refusal.ofWrite(refusal) : failure));
+    }
+
+    /** A condition must be on a key that the batch writes. */
+    @Override
+    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) {
+        return Task.start(() -> {
+            List<Write> writes = writes(batch);
+            byte[] id = batch.requestId();
+            String key = id == null ? null : new String(id, StandardCharsets.US_ASCII);
+            return refusing(writer.send(errand(), Writer.call(writes), writes, key))
+                    .thenApplyAsync(written -> written, answers);
+        });
+    }
+
+    private static List<Write> writes(WriteBatch batch) {
+        Map<List<Object>, Long> expected = new HashMap<>();
+        for (Condition condition : batch.conditions()) {
+            byte[] key = condition instanceof Condition.OfKey ofKey ? ofKey.key() : new byte[0];
+            long sequence = condition instanceof Condition.Unchanged unchanged ? unchanged.sequence() : Write.ABSENT;
+            if (expected.put(List.of(condition.table(), ByteBuffer.wrap(key)), sequence) != null) {
+                throw new IllegalArgumentException("a server takes one condition for each key");
+            }
+        }
+        List<Write> writes = new ArrayList<>();
+        for (Operation operation : batch.operations()) {
+            if (operation instanceof Operation.Put put) {
+                Long sequence = expected.remove(List.of(put.table(), ByteBuffer.wrap(put.key())));
+                writes.add(new Write(put.table(), put.key(), put.value(), 0, put.expiresAt(), sequence));
+            } else if (operation instanceof Operation.Delete delete) {
+                Long sequence = expected.remove(List.of(delete.table(), ByteBuffer.wrap(delete.key())));
+                writes.add(new Write(delete.table(), delete.key(), null, 0, 0, sequence));
+            }
+        }
+        if (writes.isEmpty() || !expected.isEmpty()) {
+            throw new IllegalArgumentException(
+                    writes.isEmpty() ? "the batch is empty" : "a server takes conditions only on keys that are written");
+        }
+        return writes;
+    }
+
+    /** Every read is linearizable. The first read finds out whether there is a block of a height. */
+    @Override
+    public CompletableFuture<Moment> read(At at) {
+        try {
+            return CompletableFuture.completedFuture(RemoteMoment.of(this, ledger, at));
+        } catch (IOException | RuntimeException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    @Override
+    public CompletableFuture<Tx> begin(Tx.Options options) {
+        return refusing(errand().send(TxCalls.begin(options.readOnly()).map(calls -> new RemoteTx(this, calls))));
+    }
+
+    @Override
+    public long expiryAfter(Duration lifetime) throws IOException {
+        return ask(Health.call()).time() + lifetime.toNanos() / 1_000;
+    }
+
+    @Override
+    public Commit define(Operation definition, String author) throws IOException {
+        Call<Fields> call;
+        if (definition instanceof Operation.CreateTable create) {
+            call = AdminCalls.createTable(create.table().toString(), create.policy(), create.erasable());
+        } else if (definition instanceof Operation.AlterTable alter) {
+            call = AdminCalls.alterTable(alter.table().toString(), alter.erasable());
+        } else if (definition instanceof Operation.CreateIndex index) {
+            call = AdminCalls.createIndex(index.table().toString(), index.name(), index.fields(), index.unique());
+        } else {
+            Operation.DeleteIndex index = (Operation.DeleteIndex) definition;
+            call = AdminCalls.deleteIndex(index.table().toString(), index.name());
+        }
+        return ask(call.map(AdminCalls::commit));
+    }
+}

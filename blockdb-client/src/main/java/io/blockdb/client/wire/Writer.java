@@ -1,0 +1,143 @@
+package io.blockdb.client.wire;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Commit;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.service.Detail;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Place;
+import io.blockdb.service.Task;
+import io.blockdb.service.Written;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends writes so that they are safe to repeat. Puts to write-once tables are so by themselves. Any other write gets an
+ * idempotency key, which adds an entry to the ledger.
+ *
+ * <p>Threading: any thread.
+ */
+public final class Writer {
+    /** The policy of a table never changes. A table that does not exist yet may still get either one. */
+    private final Map<TableName, TablePolicy> policies = new ConcurrentHashMap<>();
+
+    private volatile boolean mayList = true;
+
+    /** A writer that knows only the table {@code default}. */
+    public Writer() {
+        policies.put(TableName.DEFAULT, TablePolicy.WRITE_ONCE);
+    }
+
+    /** Remembers the policy of a table that exists. */
+    public void learn(TableName table, TablePolicy policy) {
+        policies.put(table, policy);
+    }
+
+    /** The call that writes a batch, whole or not at all. */
+    public static Call<Written> call(List<Write> writes) {
+        Write first = writes.get(0);
+        Request request;
+        if (writes.size() > 1 || first.expected() != null) {
+            request = Request.post("/api/v1/batch", Request.Repeat.SAFE_WRITE, json -> batch(json, writes));
+        } else if (first.value() == null) {
+            request = Request.delete("/api/v1/keys", Request.Repeat.SAFE_WRITE).key(first.table(), first.key());
+        } else {
+            request = Request.post("/api/v1/put", Request.Repeat.SAFE_WRITE, json -> {
+                json.writeStringField("encoding", "base64");
+                first.to(json);
+            });
+        }
+        return request.reading(done -> written(done, writes.size()));
+    }
+
+    private static void batch(JsonGenerator json, List<Write> writes) throws IOException {
+        json.writeStringField("encoding", "base64");
+        json.writeArrayFieldStart("operations");
+        for (Write write : writes) {
+            json.writeStartObject();
+            if (write.value() == null) {
+                json.writeStringField("type", "delete");
+            }
+            write.to(json);
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+
+    /** Reads where entries were written. A batch has their sequences in its results. */
+    static Written written(Fields done, int entries) throws IOException, MalformedException {
+        List<Fields> results = done.objectsIfAny("results", result -> result);
+        long sequence = (results.isEmpty() ? done : results.get(0)).count("sequence_number");
+        Place place = EntryCalls.place(done);
+        return new Written(
+                new Commit(
+                        sequence, entries, place.height(), place.blockHash(), place.timestamp(), done.truth("existing")),
+                done.text("ledger_id", ""),
+                done.textOrNull("tx_id"));
+    }
+
+    /**
+     * Sends the {@link #call} of some writes.
+     *
+     * @param key an idempotency key, or null to make one if it is needed
+     */
+    public <T> CompletableFuture<T> send(Errand errand, Call<T> call, List<Write> writes, @Nullable String key) {
+        return (key == null ? needKey(errand, writes) : CompletableFuture.completedFuture(false))
+                .thenCompose(needed -> {
+                    call.request().named(needed ? errand.transport().newIdempotencyKey() : key);
+                    return errand.send(call);
+                })
+                .exceptionallyCompose(failure -> decided(errand, Task.cause(failure), writes));
+    }
+
+    private CompletableFuture<Boolean> needKey(Errand errand, List<Write> writes) {
+        boolean unknown = false;
+        for (Write write : writes) {
+            TablePolicy policy = policies.get(write.table());
+            // A condition that held may fail when the write is repeated, because of the write itself.
+            if (!write.isPlain() || policy == TablePolicy.VERSIONED) {
+                return CompletableFuture.completedFuture(true);
+            }
+            unknown |= policy == null;
+        }
+        if (!unknown || !mayList) {
+            return CompletableFuture.completedFuture(unknown);
+        }
+        return errand.send(EntryCalls.tables(null, false)).handle((listed, failure) -> {
+            if (failure == null) {
+                listed.tables().forEach(table -> learn(table.info().name(), table.info().policy()));
+            } else if (Task.cause(failure) instanceof CallException refusal
+                    && refusal.problem() != null
+                    && !refusal.is(ErrorCode.UNAUTHORIZED)) {
+                mayList = !refusal.is(ErrorCode.FORBIDDEN);
+            } else {
+                throw new CompletionException(Task.cause(failure));
+            }
+            return writes.stream().anyMatch(write -> policies.get(write.table()) != TablePolicy.WRITE_ONCE);
+        });
+    }
+
+    /**
+     * Resolves the one ambiguous refusal: a write-once key exists, but an earlier attempt may have written it. A caller
+     * who may read gets the first commit if the value is the same. So if the key can be read, nothing was written.
+     */
+    private static <T> CompletableFuture<T> decided(Errand errand, Throwable failure, List<Write> writes) {
+        if (!(failure instanceof CallException refusal) || !refusal.isInDoubt() || !refusal.is(ErrorCode.DUPLICATE_KEY)) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        List<Integer> numbers = Objects.requireNonNull(refusal.problem()).operations();
+        Write write = writes.get(numbers.isEmpty() ? 0 : Math.floorMod(numbers.get(0), writes.size()));
+        Request get = EntryCalls.get(write.table(), write.key(), null, Detail.VALUE).request();
+        return errand.send(Call.of(get, answer -> true).orEmpty(ErrorCode.NOT_FOUND, ErrorCode.ERASED))
+                .handle((readable, unreadable) -> refusal.inDoubt(unreadable != null))
+                .thenCompose(CompletableFuture::failedFuture);
+    }
+}

@@ -1,0 +1,105 @@
+package io.blockdb.tls;
+
+import io.blockdb.proof.SavedText;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The sections of a PEM file (RFC 7468). Text between them is ignored. */
+public final class PemFile {
+    private static final long SIZE_MAX = 1 << 20;
+    private static final byte DER_SEQUENCE = 0x30;
+    /** Headers before the content occur in keys that were encrypted in formats older than PKCS #8. */
+    private static final Pattern PART = Pattern.compile(
+            "-----BEGIN ([A-Z0-9 ]+)-----\\s+(?:[A-Za-z-]+:[^\\n]*\\n)*(.*?)-----END \\1-----", Pattern.DOTALL);
+
+    /**
+     * A section.
+     *
+     * @param label its label, such as {@code CERTIFICATE}
+     * @param content its bytes, which the caller may modify
+     */
+    record Part(String label, byte[] content) {}
+
+    private final Path file;
+    private final List<Part> parts;
+
+    private PemFile(Path file, List<Part> parts) {
+        this.file = file;
+        this.parts = parts;
+    }
+
+    /** Reads the file. */
+    public static PemFile read(Path file) throws IOException {
+        if (Files.isDirectory(file)) {
+            throw new TlsException(file, "is a directory; expected a PEM file");
+        }
+        if (Files.size(file) > SIZE_MAX) {
+            throw new TlsException(file, "larger than 1 MB: not a PEM file of certificates or keys");
+        }
+        byte[] bytes = Files.readAllBytes(file);
+        Matcher matcher = PART.matcher(SavedText.decode(bytes));
+        List<Part> parts = new ArrayList<>();
+        while (matcher.find()) {
+            try {
+                parts.add(new Part(matcher.group(1), Base64.getMimeDecoder().decode(matcher.group(2))));
+            } catch (IllegalArgumentException e) {
+                throw new TlsException(file, "section " + (parts.size() + 1) + " is not base64: " + e.getMessage(), e);
+            }
+        }
+        if (parts.isEmpty() && bytes.length > 0 && bytes[0] == DER_SEQUENCE) {
+            throw new TlsException(
+                    file,
+                    "is binary (DER or PKCS #12), but a PEM file is expected: convert it with 'openssl x509 -inform DER -in "
+                            + file + " -out NEW' (a certificate), 'openssl pkey -inform DER -in " + file
+                            + " -out NEW' (a key), or 'openssl pkcs12 -nodes -in " + file + " -out NEW' (both)");
+        }
+        if (parts.isEmpty()) {
+            throw new TlsException(file, "contains no '-----BEGIN …-----': expected a PEM file");
+        }
+        return new PemFile(file, parts);
+    }
+
+    List<Part> parts() {
+        return parts;
+    }
+
+    /** The certificates in the file, in order; at least one. */
+    public List<X509Certificate> certificates() throws TlsException {
+        List<X509Certificate> certificates = new ArrayList<>();
+        for (Part part : parts) {
+            if (part.label().equals("CERTIFICATE")) {
+                try {
+                    certificates.add((X509Certificate) CertificateFactory.getInstance("X.509")
+                            .generateCertificate(new ByteArrayInputStream(part.content())));
+                } catch (CertificateException e) {
+                    throw new TlsException(
+                            file,
+                            "certificate " + (certificates.size() + 1) + " cannot be read: " + e.getMessage()
+                                    + ". 'openssl x509 -noout -text -in " + file + "' shows its contents",
+                            e);
+                }
+            }
+        }
+        if (certificates.isEmpty()) {
+            throw new TlsException(
+                    file, "contains no certificate: expected '-----BEGIN CERTIFICATE-----', found " + labels());
+        }
+        return certificates;
+    }
+
+    /** The labels of all sections, for messages. */
+    String labels() {
+        return String.join(
+                ", ", parts.stream().map(part -> "'" + part.label() + "'").toList());
+    }
+}

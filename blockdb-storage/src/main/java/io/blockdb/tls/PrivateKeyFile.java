@@ -1,0 +1,184 @@
+package io.blockdb.tls;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.NoSuchAlgorithmException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.Signature;
+import java.security.interfaces.RSAKey;
+import java.security.spec.AlgorithmParameterSpec;
+import java.security.spec.InvalidKeySpecException;
+import java.security.spec.MGF1ParameterSpec;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.security.spec.PSSParameterSpec;
+import java.util.Arrays;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.crypto.Cipher;
+import javax.crypto.EncryptedPrivateKeyInfo;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+import javax.crypto.spec.PBEParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/** Reads a private key: PKCS #8 in PEM, encrypted or not; RSA, RSASSA-PSS, EC, Ed25519 or Ed448. */
+public final class PrivateKeyFile {
+    private static final byte[] PROBE = "blockdb".getBytes(StandardCharsets.US_ASCII);
+
+    /** For RSASSA-PSS keys that do not restrict the parameters. */
+    private static final PSSParameterSpec ANY_PSS =
+            new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, PSSParameterSpec.TRAILER_FIELD_BC);
+
+    /** The JDK's names for PBES2 ciphers. */
+    private static final Pattern PBES2 = Pattern.compile("PBEWith(HmacSHA[0-9]+(?:/[0-9]+)?)AndAES_([0-9]+)");
+
+    private PrivateKeyFile() {}
+
+    /**
+     * Reads the private key of a certificate.
+     *
+     * @param password decrypts the key; null: there is none
+     * @param unlock what the user can do about an encrypted key without a password
+     * @throws TlsException if the file contains no key, cannot be read, or contains the key of another certificate
+     */
+    public static PrivateKey read(Path file, @Nullable String password, String unlock, PublicKey certified) throws IOException {
+        PemFile pem = PemFile.read(file);
+        byte[] encoded = null;
+        for (PemFile.Part part : pem.parts()) {
+            switch (part.label()) {
+                case "PRIVATE KEY" -> encoded = part.content();
+                case "ENCRYPTED PRIVATE KEY" -> encoded = decrypt(file, part.content(), password, unlock);
+                case "RSA PRIVATE KEY", "EC PRIVATE KEY", "DSA PRIVATE KEY" ->
+                    throw new TlsException(
+                            file,
+                            "contains an old '" + part.label() + "', but PKCS #8 is expected: convert it with"
+                                    + " 'openssl pkcs8 -topk8 -nocrypt -in " + file + " -out NEW'");
+                case "OPENSSH PRIVATE KEY" ->
+                    throw new TlsException(
+                            file,
+                            "contains an SSH key, but a TLS key is expected: create one with 'openssl genpkey -algorithm EC"
+                                    + " -pkeyopt ec_paramgen_curve:P-256 -out NEW', and a certificate for it");
+                default -> {} // such as curve parameters, or a certificate in the same file
+            }
+        }
+        if (encoded == null) {
+            throw new TlsException(
+                    file, "contains no private key: expected '-----BEGIN PRIVATE KEY-----', found " + pem.labels());
+        }
+        return parse(file, encoded, certified);
+    }
+
+    private static PrivateKey parse(Path file, byte[] encoded, PublicKey certified) throws TlsException {
+        String algorithm = certified.getAlgorithm();
+        try {
+            PrivateKey key = KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
+            if (!belongs(key, certified)) {
+                throw new TlsException(file, "is not the key of the certificate, but another " + algorithm + " key");
+            }
+            return key;
+        } catch (InvalidKeySpecException e) {
+            throw new TlsException(file, "contains no " + algorithm + " key, which the certificate needs", e);
+        } catch (GeneralSecurityException e) {
+            throw new TlsException(
+                    file,
+                    "cannot be used for TLS: " + e.getMessage()
+                            + ". Create another key with 'openssl genpkey -algorithm EC"
+                            + " -pkeyopt ec_paramgen_curve:P-256 -out NEW', and a certificate for it",
+                    e);
+        } finally {
+            Arrays.fill(encoded, (byte) 0);
+        }
+    }
+
+    private static boolean belongs(PrivateKey key, PublicKey certified) throws GeneralSecurityException {
+        Signature signature = Signature.getInstance(
+                switch (certified.getAlgorithm()) {
+                    case "RSA" -> "SHA256withRSA";
+                    case "EC" -> "SHA256withECDSA";
+                    case "DSA" -> throw new GeneralSecurityException("clients no longer accept DSA keys");
+                    default -> certified.getAlgorithm();
+                });
+        if (certified.getAlgorithm().equals("RSASSA-PSS")) {
+            AlgorithmParameterSpec only = ((RSAKey) certified).getParams();
+            signature.setParameter(only == null ? ANY_PSS : only);
+        }
+        signature.initSign(key);
+        signature.update(PROBE);
+        byte[] signed = signature.sign();
+        signature.initVerify(certified);
+        signature.update(PROBE);
+        return signature.verify(signed);
+    }
+
+    private static byte[] decrypt(Path file, byte[] content, @Nullable String password, String unlock) throws IOException {
+        if (password == null) {
+            throw new TlsException(
+                    file, "is encrypted: " + unlock);
+        }
+        EncryptedPrivateKeyInfo info;
+        try {
+            info = new EncryptedPrivateKeyInfo(content);
+        } catch (IOException e) {
+            throw unknownCipher(file, e);
+        }
+        PBEKeySpec spec = new PBEKeySpec(password.toCharArray());
+        try {
+            AlgorithmParameters parameters = info.getAlgParameters();
+            // For PBES2, the parameters' string names the algorithm, not the scheme's name.
+            String algorithm =
+                    info.getAlgName().equals("PBES2") || info.getAlgName().equals("1.2.840.113549.1.5.13")
+                            ? String.valueOf(parameters)
+                            : info.getAlgName();
+            Matcher scheme = PBES2.matcher(algorithm);
+            return scheme.matches()
+                    ? decrypt(info, password, parameters.getParameterSpec(PBEParameterSpec.class), scheme)
+                    : info.getKeySpec(SecretKeyFactory.getInstance(algorithm).generateSecret(spec))
+                            .getEncoded();
+        } catch (NoSuchAlgorithmException e) {
+            throw unknownCipher(file, e);
+        } catch (GeneralSecurityException e) {
+            throw new TlsException(
+                    file,
+                    "cannot be decrypted: wrong password. 'openssl pkey -noout -in " + file
+                            + "' asks for a password and tries it",
+                    e);
+        } finally {
+            spec.clearPassword();
+        }
+    }
+
+    private static TlsException unknownCipher(Path file, Exception cause) {
+        return new TlsException(
+                file,
+                "is encrypted with an algorithm that Java does not support: encrypt it again with 'openssl pkcs8 -topk8 -v2"
+                        + " aes-256-cbc -in " + file + " -out NEW'",
+                cause);
+    }
+
+    /** Decrypts the key without the JDK's own PBES2 support, which only accepts ASCII passwords. */
+    private static byte[] decrypt(
+            EncryptedPrivateKeyInfo info, String password, PBEParameterSpec parameters, Matcher scheme)
+            throws GeneralSecurityException {
+        PBEKeySpec spec = new PBEKeySpec(
+                password.toCharArray(),
+                parameters.getSalt(),
+                parameters.getIterationCount(),
+                Integer.parseInt(scheme.group(2)));
+        try {
+            byte[] key = SecretKeyFactory.getInstance("PBKDF2With" + scheme.group(1))
+                    .generateSecret(spec)
+                    .getEncoded();
+            Cipher cipher = Cipher.getInstance("AES/CBC/PKCS5Padding");
+            cipher.init(Cipher.DECRYPT_MODE, new SecretKeySpec(key, "AES"), parameters.getParameterSpec());
+            return info.getKeySpec(cipher).getEncoded();
+        } finally {
+            spec.clearPassword();
+        }
+    }
+}

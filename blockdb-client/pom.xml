@@ -18,7 +18,7 @@
   </properties>
 
   <dependencies>
-    <!-- The client uses only the packages base and proof, which need nothing but the JDK. -->
+    <!-- The client uses only types of the engine that need nothing but the JDK. -->
     <dependency>
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-storage</artifactId>

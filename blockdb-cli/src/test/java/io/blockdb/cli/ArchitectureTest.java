@@ -26,6 +26,8 @@ class ArchitectureTest {
                 "javax.net.ssl..",
                 "io.blockdb.cli..",
                 "io.blockdb.db",
+                "io.blockdb.service",
+                "io.blockdb.tls",
                 "io.blockdb.access",
                 "io.blockdb.proof",
                 "io.blockdb.base",

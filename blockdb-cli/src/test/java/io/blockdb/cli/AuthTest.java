@@ -15,6 +15,7 @@ import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -242,5 +243,39 @@ final class AuthTest {
             remote.run("auth", "remove", "ci")
                     .failed(1, "Error: there is no principal 'ci'; 'auth list' lists all principals");
         }
+    }
+
+    @Test
+    void getAndHistoryNameTheAuthor() throws IOException {
+        cli.run("auth", "add-principal", "root", "--role", "admin").done();
+        cli.run("auth", "add-principal", "bob", "--role", "reader").done();
+        cli.run("table", "create", "t", "--policy", "versioned").done();
+        cli.run("put", "k", "first", "-t", "t").done();
+        assertFalse(cli.run("history", "k", "-t", "t").done().contains("author"));
+        String admin = cli.run("auth", "token", "create", "root").done().strip();
+        String reader = cli.run("auth", "token", "create", "bob").done().strip();
+        String id = TokenText.parse(admin).principal();
+        String named = ",\"author\":\"" + id + "\",\"author_name\":\"root\"}\n";
+        cli.set("XDG_STATE_HOME", temp.resolve("state").toString());
+        ServerConfig config = ServerConfig.of(
+                Map.of("database.data_dir", cli.directory().toString(), "server.port", "0", "auth.enabled", "true"));
+        try (Server server = Server.start(config)) {
+            CliHarness remote = new CliHarness(temp.resolve("none"))
+                    .unset("BLOCKDB_DATA_DIR")
+                    .set("BLOCKDB_URL", "http://127.0.0.1:" + server.port())
+                    .set("BLOCKDB_TOKEN", admin);
+            remote.run("put", "k", "second", "-t", "t").done();
+            for (CliHarness each : List.of(cli, remote)) {
+                assertTrue(each.run("get", "k", "-t", "t", "-o", "json").done().endsWith(named));
+                assertTrue(each.run("history", "k", "-t", "t").done().contains(named));
+                String table = each.run("history", "k", "-t", "t", "-o", "table").done();
+                assertTrue(table.matches("(?s).* AUTHOR +VALUE\n.* root \\(" + id + "\\) +second\n.*"), table);
+                assertFalse(each.run("history", "k", "-t", "t", "-o", "raw").done().contains(id));
+            }
+            assertTrue(remote.input("get k -t t -o json\n").run("tx", "run", "-").done().contains(named));
+            String unnamed = remote.set("BLOCKDB_TOKEN", reader).run("get", "k", "-t", "t", "-o", "json").done();
+            assertTrue(unnamed.contains(id) && !unnamed.contains("root"), unnamed);
+        }
+        assertTrue(cli.run("get", "k", "-t", "t", "-o", "json", "--verified").out().endsWith(named));
     }
 }

@@ -2,16 +2,20 @@ package io.blockdb.client;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.Collections;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks the client's row in the table of ARCHITECTURE.md: from the engine it uses only packages that need nothing but
+ * Checks the client's row in the table of ARCHITECTURE.md: from the engine it uses only types that need nothing but
  * the JDK.
  */
 class ArchitectureTest {
@@ -27,14 +31,47 @@ class ArchitectureTest {
                 "io.blockdb.client..",
                 "io.blockdb.proof",
                 "io.blockdb.base",
+                "io.blockdb.access",
+                "io.blockdb.service",
+                "io.blockdb.db",
                 "com.fasterxml.jackson.core..",
                 "org.jspecify.annotations..");
         classes()
                 .should()
                 .onlyDependOnClassesThat(DescribedPredicate.describe(
-                        "belong to base, proof, the JDK or Jackson's core",
+                        "belong to the engine's public packages, the JDK or Jackson's core",
                         type -> type.getBaseComponentType().isPrimitive() || allowed.test(type.getBaseComponentType())))
                 .check(CLASSES);
+    }
+
+    /** These classes lead to the engine's libraries, which the client's pom leaves out. */
+    @Test
+    void theClientOpensNoDatabase() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("io.blockdb.(db.(BlockDb|Engine|Options|Snapshot)|service.(Local.*|Replica))")
+                .check(CLASSES);
+    }
+
+    /** The command line uses this package, and loading {@code java.net.http} takes half a second. */
+    @Test
+    void theWireKnowsNeitherTheClientNorItsTransport() {
+        noClasses()
+                .that()
+                .resideInAPackage("io.blockdb.client.wire")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("io.blockdb.client", "java.net.http..")
+                .check(CLASSES);
+    }
+
+    @Test
+    void noPackageHasMoreThan55Classes() {
+        Map<String, Long> sizes = CLASSES.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
+        assertTrue(Collections.max(sizes.values()) <= 55, sizes::toString);
     }
 
     @Test

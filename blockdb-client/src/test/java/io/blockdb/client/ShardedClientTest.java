@@ -20,6 +20,7 @@ import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -177,10 +178,10 @@ class ShardedClientTest {
     @Test
     void refusesAChangedLayoutAndTheBundleOfAnotherTransaction() throws Exception {
         String transaction = writeBoth("forged").transaction();
-        String changed = Paths.base64(new ShardLayout(layout.replicas() + 1, layout.firstKeys()).encode());
+        String changed = Base64.getEncoder().encodeToString(new ShardLayout(layout.replicas() + 1, layout.firstKeys()).encode());
         front.doing((request, self) -> {
             Front.Reply reply = self.passOn(request);
-            return reply.withText(reply.text().replace(Paths.base64(layout.encode()), changed));
+            return reply.withText(reply.text().replace(Base64.getEncoder().encodeToString(layout.encode()), changed));
         });
         assertUnproved("not the value that was written", () -> client.receipt(key("forged", 1)));
         front.doing((request, self) -> get(self, request.path().replace("/tx/other/", "/tx/" + transaction + "/")));

@@ -1,0 +1,112 @@
+package io.blockdb.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.blockdb.base.TableName;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.RemoteStore;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.server.Server;
+import io.blockdb.service.At;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
+import io.blockdb.service.Written;
+import io.blockdb.testing.StoreContract;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The store behind a server keeps the contract. */
+class RemoteStoreTest extends StoreContract {
+    private static final byte[] KEY = {'k'};
+
+    private Server server;
+    private Sender sender;
+    private RemoteStore store;
+
+    @BeforeAll
+    void start(@TempDir Path temp) throws IOException {
+        server = Servers.start(temp);
+        Duration minute = Duration.ofMinutes(1);
+        HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        sender = new Sender(
+                List.of(URI.create("http://127.0.0.1:" + server.port())),
+                new HttpTransport(http, () -> null, minute, minute, 1 << 20, Timing.SYSTEM));
+        store = new RemoteStore(sender.connection(), null);
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        sender.close();
+        server.close();
+    }
+
+    @Override
+    protected Store store() {
+        return store;
+    }
+
+    /** The server records its caller, and this one has no name. */
+    @Override
+    protected Entry.Author author() {
+        return new Entry.Author("", null);
+    }
+
+    private Written write(WriteBatch batch) throws IOException {
+        return Task.await(store.write(batch, Runnable::run));
+    }
+
+    @Test
+    void anErasedKeyIsNotAbsent() throws IOException {
+        TableName table = TableName.of("erased");
+        store.define(new Operation.CreateTable(table, TablePolicy.VERSIONED, true), "");
+        long sequence = write(new WriteBatch().put(table, KEY, KEY)).commit().sequence();
+        long erasure = store.ask(AdminCalls.erase(table, KEY, sequence, "asked", null)).number("sequence_number");
+
+        Revision found = Task.await(store.read(At.NOW)).get(table, KEY, Detail.VALUE).revision();
+
+        assertEquals(Revision.State.ERASED, found.state());
+        assertEquals(sequence, found.sequence());
+        assertEquals(erasure, found.erasureSequence());
+    }
+
+    @Test
+    void aSearchGoesOnBehindAnyHit() throws IOException {
+        TableName table = TableName.of("hits");
+        WriteBatch batch = new WriteBatch();
+        for (byte key = 0; key < 6; key++) {
+            batch.put(table, new byte[] {key}, "{}".getBytes(StandardCharsets.UTF_8));
+        }
+        write(batch);
+        Moment now = Task.await(store.read(At.NOW));
+        Query query = Query.of(table).limit(2);
+        byte[] position = now.find(query, Detail.KEY, () -> {}).hits().get(0).position();
+
+        Matches next = now.find(query.after(position), Detail.KEY, () -> {});
+
+        assertEquals(List.of(1, 2), next.hits().stream().map(hit -> (int) hit.key()[0]).toList());
+    }
+
+    @Test
+    void aConditionThatCannotBeSentIsNotDropped() {
+        WriteBatch batch = new WriteBatch().put(KEY, KEY).expectAbsent(TableName.DEFAULT, new byte[] {1});
+        assertThrows(IllegalArgumentException.class, () -> write(batch));
+    }
+}

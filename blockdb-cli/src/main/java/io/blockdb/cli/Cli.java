@@ -1,7 +1,12 @@
 package io.blockdb.cli;
 
+import io.blockdb.cli.frame.Mistyped;
+import io.blockdb.cli.frame.RootCommand;
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.Style;
-import io.blockdb.cli.session.Session;
+import io.blockdb.cli.output.UsageException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

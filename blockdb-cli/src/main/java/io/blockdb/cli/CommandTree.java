@@ -1,13 +1,30 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.auth.AuthCommand;
+import io.blockdb.cli.backups.BackupCommand;
+import io.blockdb.cli.backups.RestoreCommand;
+import io.blockdb.cli.cluster.ClusterCommand;
 import io.blockdb.cli.data.BatchCommand;
 import io.blockdb.cli.data.ExportCommand;
 import io.blockdb.cli.data.ImportCommand;
 import io.blockdb.cli.doctor.BenchCommand;
 import io.blockdb.cli.doctor.DoctorCommand;
-import io.blockdb.cli.doctor.EngineSettings;
-import io.blockdb.cli.doctor.ServerSettings;
+import io.blockdb.cli.doctor.StatsCommand;
+import io.blockdb.cli.entries.DeleteCommand;
+import io.blockdb.cli.entries.EraseCommand;
+import io.blockdb.cli.entries.FindCommand;
+import io.blockdb.cli.entries.GetCommand;
+import io.blockdb.cli.entries.HistoryCommand;
+import io.blockdb.cli.entries.PutCommand;
+import io.blockdb.cli.entries.ScanCommand;
+import io.blockdb.cli.entries.WatchCommand;
+import io.blockdb.cli.frame.Attached;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.EngineSettings;
+import io.blockdb.cli.frame.RootCommand;
+import io.blockdb.cli.frame.ServerSettings;
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.proofs.CheckConsistencyCommand;
 import io.blockdb.cli.proofs.CheckExportCommand;
@@ -17,12 +34,8 @@ import io.blockdb.cli.proofs.KeyCommand;
 import io.blockdb.cli.proofs.ProveConsistencyCommand;
 import io.blockdb.cli.proofs.ReceiptCommand;
 import io.blockdb.cli.proofs.VerifyCommand;
-import io.blockdb.cli.session.BeginCommand;
-import io.blockdb.cli.session.CommitCommand;
-import io.blockdb.cli.session.InteractiveCommand;
-import io.blockdb.cli.session.RollbackCommand;
-import io.blockdb.cli.session.Session;
-import io.blockdb.cli.session.TxCommand;
+import io.blockdb.cli.tables.IndexCommand;
+import io.blockdb.cli.tables.TableCommand;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -210,9 +223,8 @@ public final class CommandTree {
                 .preprocessor(new Attached())
                 .description("Show this help.")
                 .build());
-        if (spec.userObject() instanceof BaseCommand command
-                && !command.formats().isEmpty()) {
-            spec.addOption(command.outputOption());
+        if (spec.userObject() instanceof BaseCommand command) {
+command.addOutputOption(spec);
         }
         usage.exitCodeListHeading("%nExit codes:%n").exitCodeList(ExitCode.descriptions());
         if (root) {

@@ -1,5 +1,7 @@
 package io.blockdb.cli;
 
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

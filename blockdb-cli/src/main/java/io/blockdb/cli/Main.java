@@ -1,8 +1,9 @@
 package io.blockdb.cli;
 
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.session.Session;
 import io.blockdb.db.Clocks;
 import java.io.BufferedInputStream;
 import java.io.FileDescriptor;

@@ -1,7 +1,7 @@
 package io.blockdb.cli;
 
+import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.session.Session;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,4 +1,4 @@
-/** The command line {@code blockdb-cli}: one class per command. */
+/** The command line {@code blockdb-cli}: its entry point, the tree of commands, help, and sessions. */
 @NullMarked
 package io.blockdb.cli;
 

@@ -1,16 +1,22 @@
 package io.blockdb.cli;
 
-import static com.tngtech.archunit.base.DescribedPredicate.not;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /** Checks the command line's row in the table of ARCHITECTURE.md: it uses only the engine's public classes. */
@@ -18,6 +24,16 @@ class ArchitectureTest {
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages("io.blockdb.cli");
+
+    /** The packages, lowest first. Those of one layer do not know one another. */
+    private static final List<List<String>> LAYERS = List.of(
+            List.of(".output"),
+            List.of(".database"),
+            List.of(".remote"),
+            List.of(".frame"),
+            List.of(".input", ".proofs"),
+            List.of(".entries", ".tables", ".data", ".auth", ".backups", ".cluster", ".doctor"),
+            List.of(""));
 
     @Test
     void theCommandLineUsesTheFaceOfTheEngine() {
@@ -60,23 +76,30 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    /** Both implementations of the database interface use that interface, but not the commands. */
     @Test
-    void packagesDependDownwardsOnly() {
-        noClasses()
-                .that()
-                .resideInAnyPackage("io.blockdb.cli.database", "io.blockdb.cli.remote")
-                .should()
-                .dependOnClassesThat(resideInAPackage("io.blockdb.cli..")
-                        .and(not(resideInAnyPackage("io.blockdb.cli.database", "io.blockdb.cli.remote"))))
-                .check(CLASSES);
-        noClasses()
-                .that()
-                .resideInAPackage("io.blockdb.cli.database")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage("io.blockdb.cli.remote")
-                .check(CLASSES);
+    void eachPackageUsesOnlyTheLayersBelowIt() {
+        Map<String, Integer> layers = new HashMap<>();
+        for (int i = 0; i < LAYERS.size(); i++) {
+            for (String name : LAYERS.get(i)) {
+                layers.put("io.blockdb.cli" + name, i);
+            }
+        }
+        assertEquals(layers.keySet(), CLASSES.stream().map(JavaClass::getPackageName).collect(Collectors.toSet()));
+        for (JavaClass type : CLASSES) {
+            String own = type.getPackageName();
+            for (Dependency use : type.getDirectDependenciesFromSelf()) {
+                String other = use.getTargetClass().getBaseComponentType().getPackageName();
+                assertTrue(other.equals(own) || layers.getOrDefault(other, -1) < layers.get(own), use::getDescription);
+            }
+        }
+    }
+
+    @Test
+    void noPackageHasMoreThan55Classes() {
+        Map<String, Long> sizes = CLASSES.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
+        assertTrue(Collections.max(sizes.values()) <= 55, sizes::toString);
     }
 
     @Test

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;

@@ -2,8 +2,9 @@ package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.session.Session;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

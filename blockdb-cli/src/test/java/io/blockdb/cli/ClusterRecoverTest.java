@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.client.Batch;
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;

@@ -160,7 +160,7 @@ final class CommandLineIT {
             assertTrue(
                     Files.readAllLines(temp.resolve(log)).stream()
                             .noneMatch(line -> line.contains(" io.blockdb.db.Opener")
-                                    || line.contains(" io.blockdb.cli.PutCommand ")),
+                                    || line.contains(" io.blockdb.cli.entries.PutCommand ")),
                     log);
         }
     }
@@ -231,12 +231,12 @@ final class CommandLineIT {
                 """);
         assertEquals("v\n", outcome.out());
         List<String> loaded = Files.readAllLines(temp.resolve("data.log"));
-        assertTrue(loaded.stream().anyMatch(line -> line.contains("io.blockdb.cli.GetCommand")));
+        assertTrue(loaded.stream().anyMatch(line -> line.contains("io.blockdb.cli.entries.GetCommand")));
         for (String unwanted : List.of(
                 " org.jline.",
                 " io.blockdb.cli.output.JsonRows",
-                " io.blockdb.cli.ScanCommand",
-                " io.blockdb.cli.RemoteSource",
+                " io.blockdb.cli.entries.ScanCommand",
+                " io.blockdb.cli.frame.RemoteSource",
                 " io.blockdb.cli.remote.",
                 " java.net.HttpURLConnection",
                 " java.util.Formatter ",

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.doctor.Latencies;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import java.nio.file.Files;

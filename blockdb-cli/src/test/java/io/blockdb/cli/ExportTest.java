@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.data.DataFormat;
 import io.blockdb.cli.data.ExportRows;
 import io.blockdb.cli.data.Exporter;
+import io.blockdb.cli.database.EmbeddedDatabase;
+import io.blockdb.cli.input.DataFormat;
 import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRange;

@@ -3,9 +3,10 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.session.Session;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.data.ImportJournal;
 import io.blockdb.cli.data.ImportJournal.Place;
+import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.WriteBatch;

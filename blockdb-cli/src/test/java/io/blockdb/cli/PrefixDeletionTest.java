@@ -4,10 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.database.Figures;
+import io.blockdb.cli.database.OneShotSource;
+import io.blockdb.cli.entries.PrefixDeletion;
+import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.session.Session;
 import io.blockdb.db.Options;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;

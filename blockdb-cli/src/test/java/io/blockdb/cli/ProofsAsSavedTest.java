@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.SigningKey;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.cli.entries.PutCommand;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.proof.Checkpoint;

@@ -5,12 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.blockdb.cli.data.LineInput;
+import io.blockdb.cli.frame.TimeToLive;
+import io.blockdb.cli.input.LineInput;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.TerminalWidth;
 import io.blockdb.cli.output.Text;
-import io.blockdb.cli.session.ShellWords;
+import io.blockdb.cli.output.UsageException;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

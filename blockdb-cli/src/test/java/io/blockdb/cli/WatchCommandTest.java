@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import io.blockdb.cli.CliHarness.Result;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import java.io.ByteArrayOutputStream;

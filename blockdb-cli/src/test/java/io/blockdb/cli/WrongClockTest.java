@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.CliHarness.Result;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;

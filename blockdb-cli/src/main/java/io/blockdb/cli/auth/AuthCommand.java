@@ -1,7 +1,7 @@
 package io.blockdb.cli.auth;
 
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.UsageException;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

@@ -2,9 +2,9 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
 import io.blockdb.cli.database.Accounts;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Text;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.access.Principal;
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import java.io.IOException;

@@ -2,11 +2,11 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Accounts;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
 import java.io.IOException;
 import java.util.Arrays;
 import picocli.CommandLine.Command;

@@ -2,11 +2,11 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.access.ApiToken;
 import io.blockdb.access.Principal;
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.TimeToLive;
 import io.blockdb.cli.database.Accounts;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.TimeToLive;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.access.ApiToken;
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Accounts;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.RefusedException;
 import java.io.IOException;
 import java.util.List;

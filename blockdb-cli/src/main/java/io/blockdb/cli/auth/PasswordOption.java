@@ -1,8 +1,8 @@
 package io.blockdb.cli.auth;
 
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.Text;
-import io.blockdb.cli.session.Session;
+import io.blockdb.cli.output.UsageException;
 import java.io.Console;
 import java.io.FileInputStream;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.access.Principal;
-import io.blockdb.cli.Mistyped;
 import io.blockdb.cli.database.Accounts;
+import io.blockdb.cli.frame.Mistyped;
 import io.blockdb.db.RefusedException;
 import java.io.IOException;
 import java.util.List;

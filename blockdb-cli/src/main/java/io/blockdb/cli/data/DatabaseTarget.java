@@ -1,8 +1,9 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.TablePolicies;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.input.OperationLine;
+import io.blockdb.cli.input.TableLine;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import java.io.IOException;

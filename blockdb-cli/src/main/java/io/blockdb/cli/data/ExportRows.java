@@ -1,6 +1,8 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.input.DataFormat;
+import io.blockdb.cli.input.TableLine;
 import io.blockdb.cli.output.ByteText;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.cli.output.Utf8;

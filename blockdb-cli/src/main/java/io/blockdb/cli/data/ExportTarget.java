@@ -1,7 +1,7 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.UsageException;
 import io.blockdb.cli.output.Output;
+import io.blockdb.cli.output.UsageException;
 import java.io.BufferedOutputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.doctor.LedgerSurvey;
+import io.blockdb.cli.database.LedgerSurvey;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.db.BlockDb;

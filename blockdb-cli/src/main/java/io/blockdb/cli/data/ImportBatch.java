@@ -1,7 +1,9 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.KeySet;
-import io.blockdb.cli.Limits;
+import io.blockdb.cli.frame.Limits;
+import io.blockdb.cli.input.OperationLine;
+import io.blockdb.cli.input.OtherLine;
+import io.blockdb.cli.input.TableLine;
 import io.blockdb.db.WriteBatch;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,8 +1,9 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.input.ContentCheck;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.service.At;
@@ -91,12 +92,6 @@ public final class ImportJournal {
         void read(long bytes);
     }
 
-    /** Looks at the bytes of the file while they are hashed. It may stop before the end. */
-    @FunctionalInterface
-    public interface Content {
-        void read(InputStream file) throws IOException;
-    }
-
     /** Hashes the bytes that are read, and reports their number. */
     private static final class Hashed extends DigestInputStream {
         private final Progress progress;
@@ -128,7 +123,7 @@ public final class ImportJournal {
      *
      * @param meaning everything but the file that decides what is written
      */
-    public static ImportJournal of(Path file, List<String> meaning, Content content, Progress progress)
+    public static ImportJournal of(Path file, List<String> meaning, ContentCheck content, Progress progress)
             throws IOException {
         MessageDigest digest = sha256();
         for (String part : meaning) {

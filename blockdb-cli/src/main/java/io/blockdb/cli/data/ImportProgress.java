@@ -1,5 +1,6 @@
 package io.blockdb.cli.data;
 
+import io.blockdb.cli.input.OtherLine;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.ProgressBar;

@@ -1,8 +1,14 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.Failure;
-import io.blockdb.cli.Limits;
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.Limits;
+import io.blockdb.cli.input.InputLine;
+import io.blockdb.cli.input.OperationInput;
+import io.blockdb.cli.input.OperationLine;
+import io.blockdb.cli.input.OtherLine;
+import io.blockdb.cli.input.TableLine;
+import io.blockdb.cli.input.UndecidedException;
+import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.output.UsageException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Instant;

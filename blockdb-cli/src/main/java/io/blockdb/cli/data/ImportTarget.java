@@ -1,6 +1,8 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.input.OperationLine;
+import io.blockdb.cli.input.TableLine;
 import java.io.IOException;
 import java.util.List;
 

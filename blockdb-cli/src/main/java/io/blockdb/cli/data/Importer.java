@@ -1,8 +1,12 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.Failure;
 import io.blockdb.cli.data.ImportJournal.Place;
+import io.blockdb.cli.input.InputLine;
+import io.blockdb.cli.input.OperationLine;
+import io.blockdb.cli.input.OtherLine;
+import io.blockdb.cli.input.TableLine;
 import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import java.io.IOException;

@@ -1,5 +1,6 @@
 package io.blockdb.cli.data;
 
+import io.blockdb.cli.input.OperationLine;
 import java.util.Arrays;
 
 /**

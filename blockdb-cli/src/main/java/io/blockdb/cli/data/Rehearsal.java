@@ -1,8 +1,9 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.NewestRevisions;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.input.OperationLine;
+import io.blockdb.cli.input.TableLine;
 import io.blockdb.cli.output.Text;
 import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.IndexInfo;

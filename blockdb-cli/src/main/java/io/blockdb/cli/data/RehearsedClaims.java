@@ -1,6 +1,7 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.input.OperationLine;
 import io.blockdb.db.Hits;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.Query;

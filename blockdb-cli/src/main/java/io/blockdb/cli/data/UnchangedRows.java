@@ -1,8 +1,7 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.NewestRevisions;
-import io.blockdb.cli.TablePolicies;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.input.OperationLine;
 import io.blockdb.db.Revision;
 import java.io.IOException;
 import java.util.ArrayList;

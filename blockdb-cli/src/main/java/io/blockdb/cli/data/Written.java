@@ -1,7 +1,7 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.NewestRevisions;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.input.OperationLine;
 import io.blockdb.db.Commit;
 import io.blockdb.service.At;
 import io.blockdb.service.Cut;

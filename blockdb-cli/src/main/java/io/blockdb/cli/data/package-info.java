@@ -1,4 +1,4 @@
-/** The commands {@code import}, {@code export} and {@code batch}, and the file formats that they read and write. */
+/** The commands {@code import}, {@code export} and {@code batch}. */
 @NullMarked
 package io.blockdb.cli.data;
 

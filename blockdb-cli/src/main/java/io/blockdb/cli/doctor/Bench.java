@@ -3,8 +3,8 @@ package io.blockdb.cli.doctor;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.Cancellation;
-import io.blockdb.cli.Failure;
+import io.blockdb.cli.output.Cancellation;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.WriteBatch;

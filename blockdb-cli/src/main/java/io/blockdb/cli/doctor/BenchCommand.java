@@ -1,15 +1,15 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.TimeTaken;
+import io.blockdb.cli.output.UsageException;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.FileVisitResult;

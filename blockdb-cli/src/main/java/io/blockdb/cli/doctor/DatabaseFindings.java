@@ -2,12 +2,12 @@ package io.blockdb.cli.doctor;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.UnsupportedFormatException;
-import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.Failure;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.database.Figures;
+import io.blockdb.cli.database.SignedAt;
 import io.blockdb.cli.output.Counts;
-import io.blockdb.cli.proofs.SignedAt;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.NoDatabaseException;

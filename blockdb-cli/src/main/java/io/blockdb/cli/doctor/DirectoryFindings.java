@@ -1,7 +1,7 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.Failure;
 import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.Sizes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,16 +1,16 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.Failure;
-import io.blockdb.cli.RemoteSource;
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.RemoteSource;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Style;
 import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

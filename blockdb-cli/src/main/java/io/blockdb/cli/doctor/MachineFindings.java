@@ -1,6 +1,6 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.Version;
+import io.blockdb.cli.frame.Version;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Streams;
 import java.io.IOException;

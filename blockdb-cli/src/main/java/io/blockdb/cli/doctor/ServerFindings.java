@@ -1,6 +1,6 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.Failure;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.Health;
 import java.io.IOException;

@@ -1,7 +1,8 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.Mistyped;
-import io.blockdb.cli.RootCommand;
+import io.blockdb.cli.frame.Mistyped;
+import io.blockdb.cli.frame.RootCommand;
+import io.blockdb.cli.frame.Setting;
 import io.blockdb.cli.output.Streams;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-/** {@code doctor} and {@code bench}: what may be wrong with a database, its settings and its machine. */
+/** {@code stats}, {@code doctor} and {@code bench}: how a database and its machine are doing. */
 @NullMarked
 package io.blockdb.cli.doctor;
 

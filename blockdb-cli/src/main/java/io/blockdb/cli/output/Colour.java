@@ -1,6 +1,5 @@
 package io.blockdb.cli.output;
 
-import io.blockdb.cli.UsageException;
 import java.util.Locale;
 
 /** The choice of {@code --color}. */

@@ -1,6 +1,5 @@
 package io.blockdb.cli.output;
 
-import io.blockdb.cli.Cancellation;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

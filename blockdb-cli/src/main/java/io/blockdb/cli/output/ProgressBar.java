@@ -1,7 +1,5 @@
 package io.blockdb.cli.output;
 
-import io.blockdb.cli.Cancellation;
-import io.blockdb.cli.session.Session;
 import java.util.Locale;
 
 /**
@@ -31,17 +29,17 @@ public final class ProgressBar implements AutoCloseable {
     private int columns;
 
     /** A bar on a terminal, nothing elsewhere. */
-    public ProgressBar(Session session, String title) {
-        this(session, title, false);
+    public ProgressBar(Console console, String title) {
+        this(console, title, false);
     }
 
     /** @param lines whether to print a line every ten seconds if there is no terminal */
-    public ProgressBar(Session session, String title, boolean lines) {
-        this.streams = session.streams();
-        this.messages = session.messages();
-        this.cancellation = session.cancellation();
-        this.terminal = session.streams().errIsTerminal()
-                && !session.streams().variable("TERM").equals("dumb");
+    public ProgressBar(Console console, String title, boolean lines) {
+        this.streams = console.streams();
+        this.messages = console.messages();
+        this.cancellation = console.cancellation();
+        this.terminal = console.streams().errIsTerminal()
+                && !console.streams().variable("TERM").equals("dumb");
         this.visible = terminal || lines;
         this.title = title;
         this.begunAt = System.nanoTime();

@@ -1,6 +1,5 @@
 package io.blockdb.cli.output;
 
-import io.blockdb.cli.session.Session;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -26,18 +25,18 @@ public interface Rows extends Closeable {
     /**
      * Writes any number of records. A switch statement, not an expression, for the reason given in {@code CommandTree}.
      */
-    static Rows of(OutputFormat format, Session session, List<Column> columns) {
+    static Rows of(OutputFormat format, Console console, List<Column> columns) {
         switch (format) {
             case TABLE:
-                return new TableRows(session, columns);
+                return new TableRows(console, columns);
             case JSON:
-                return new JsonRows(session.out(), columns, JsonRows.Shape.ARRAY, false);
+                return new JsonRows(console.out(), columns, JsonRows.Shape.ARRAY, false);
             case JSONL:
-                return new JsonRows(session.out(), columns, JsonRows.Shape.LINES, false);
+                return new JsonRows(console.out(), columns, JsonRows.Shape.LINES, false);
             case CSV:
-                return new CsvRows(session.out(), columns);
+                return new CsvRows(console.out(), columns);
             case RAW:
-                return new RawRows(session.out(), columns);
+                return new RawRows(console.out(), columns);
             default:
                 throw new AssertionError(format);
         }

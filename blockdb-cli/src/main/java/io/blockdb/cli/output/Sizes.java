@@ -1,6 +1,5 @@
 package io.blockdb.cli.output;
 
-import io.blockdb.cli.UsageException;
 import java.util.Locale;
 
 /** Parses and formats sizes: bytes, or a number with KB, MB, GB or TB, each 1,024 times the one before. */

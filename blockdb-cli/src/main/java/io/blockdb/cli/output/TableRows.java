@@ -1,6 +1,5 @@
 package io.blockdb.cli.output;
 
-import io.blockdb.cli.session.Session;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -26,10 +25,10 @@ public final class TableRows implements Rows {
     private final List<String[]> waiting = new ArrayList<>();
     private int @Nullable [] widths;
 
-    TableRows(Session session, List<Column> columns) {
-        this.out = session.out();
-        this.style = session.style();
-        this.lineWidth = TerminalWidth.of(session.streams());
+    TableRows(Console console, List<Column> columns) {
+        this.out = console.out();
+        this.style = console.style();
+        this.lineWidth = TerminalWidth.of(console.streams());
         this.columns = columns;
     }
 

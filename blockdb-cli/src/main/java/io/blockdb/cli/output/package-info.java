@@ -1,4 +1,4 @@
-/** What commands print: rows in each format, text in columns, sizes and progress. */
+/** What commands print: rows in each format, text in columns, sizes, progress, errors and exit codes. */
 @NullMarked
 package io.blockdb.cli.output;
 

@@ -1,14 +1,14 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Checkpoint;

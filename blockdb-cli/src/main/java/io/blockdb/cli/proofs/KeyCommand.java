@@ -1,11 +1,10 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.LedgerOption;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.LedgerKey;

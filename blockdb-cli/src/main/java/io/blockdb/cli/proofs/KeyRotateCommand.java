@@ -1,9 +1,8 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.LedgerOption;
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.VerifierKey;

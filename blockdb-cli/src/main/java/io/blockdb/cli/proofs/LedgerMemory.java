@@ -1,9 +1,9 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.cli.StateDirectory;
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.StateDirectory;
 import io.blockdb.cli.output.Streams;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.client.CheckpointStore;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.VerifierKey;

@@ -1,9 +1,9 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.Failure;
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.Sizes;
-import io.blockdb.cli.session.Session;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;

@@ -1,12 +1,12 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.ServedShards;
-import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.ServedShards;
 import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.GrowthProof;

@@ -1,6 +1,6 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.Receipt;
 import java.io.FileOutputStream;
 import java.io.IOException;

@@ -1,9 +1,10 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.RootCommand;
+import io.blockdb.cli.frame.RootCommand;
+import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
@@ -11,7 +12,6 @@ import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
-import io.blockdb.cli.session.Session;
 import io.blockdb.db.Repair;
 import io.blockdb.db.RepairReport;
 import io.blockdb.db.VerifyReport;

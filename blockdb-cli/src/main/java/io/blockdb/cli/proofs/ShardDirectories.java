@@ -1,6 +1,6 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.UsageException;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.RootClaim;

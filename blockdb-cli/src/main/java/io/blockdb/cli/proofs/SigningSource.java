@@ -1,7 +1,7 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.DatabaseSource;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.db.CannotSignException;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.UsageException;
 import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;

@@ -1,12 +1,12 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.cli.DatabaseSource;
+import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.database.EntryKey;
+import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.Text;
-import io.blockdb.cli.session.Session;
 import io.blockdb.client.LedgerConflictException;
 import io.blockdb.client.ProvedReceipt;
 import io.blockdb.client.StaleCheckpointException;

@@ -2,12 +2,12 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.DatabaseSource;
-import io.blockdb.cli.RemoteSource;
-import io.blockdb.cli.ServedShards;
-import io.blockdb.cli.UsageException;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.session.Session;
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.ServedShards;
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Signer;

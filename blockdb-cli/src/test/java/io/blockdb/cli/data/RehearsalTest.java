@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.input.OperationLine;
 import io.blockdb.db.RefusedException;
 import java.io.IOException;
 import java.util.List;

@@ -1,0 +1,156 @@
+package io.blockdb.cli;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Mistyped;
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.db.NoDatabaseException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The commands of the session itself. They begin with a backslash, as in psql, or with a dot, as in sqlite.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class SessionCommand {
+    private static final List<String> NAMES = List.of("?", "help", "output", "tables", "timing", "use", "quit");
+
+    private static final String HELP = """
+
+            Session:
+              \\timing [on|off]   show how long each command takes; also .timer
+              \\output [FORMAT]   write results as table, json, jsonl, csv or raw; auto: as usual; also .mode
+              \\tables            list the tables; also .tables, \\dt
+              \\use [TABLE]       the table for commands without --table; \\use default goes back
+              \\? \\help [COMMAND] this help, or the help of a command; also .help
+              \\quit              leave; also .quit, \\q, exit, Ctrl-D
+            A statement continues on the next line while a quote is open, or after a
+            backslash at the end. Ctrl-C cancels the line or the running command. A line
+            that begins with a space is not kept in the history.
+            """;
+
+    private final Session session;
+    private boolean timing;
+
+    SessionCommand(Session session) {
+        this.session = session;
+    }
+
+    /** Whether a statement is one of the session's own. */
+    static boolean is(String statement) {
+        String text = statement.strip();
+        return text.startsWith("\\") || text.startsWith(".");
+    }
+
+    /** The names of all, with their backslash. */
+    static List<String> names() {
+        return NAMES.stream().map(name -> "\\" + name).toList();
+    }
+
+    /** Whether to show how long each command took. */
+    boolean timing() {
+        return timing;
+    }
+
+    /** The help for the commands of the session. */
+    static String help() {
+        return HELP;
+    }
+
+    /**
+     * Runs a statement, or returns the words of the equivalent command. Returns null if the statement is done;
+     * {@code exit} means to leave.
+     *
+     * @throws UsageException if there is no such command, or its arguments are wrong
+     */
+    @Nullable
+    List<String> run(String statement) throws IOException {
+        String[] words = statement.strip().substring(1).strip().split("\\s+");
+        String argument = words.length > 1 ? words[1] : null;
+        switch (words[0].toLowerCase(Locale.ROOT)) {
+            case "?", "h", "help":
+                return argument == null ? List.of("help") : List.of("help", argument);
+            case "q", "quit", "exit":
+                return List.of("exit");
+            case "tables", "dt", "d":
+                return List.of("table", "list");
+            case "timing", "timer":
+                timing(argument);
+                return null;
+            case "use":
+                use(ShellWords.split(statement.strip().substring(1).strip().substring(words[0].length())));
+                return null;
+            case "output", "mode", "format":
+                output(argument);
+                return null;
+            default:
+                String nearest = Mistyped.nearest(words[0], NAMES);
+                throw new UsageException("unknown session command '" + statement.strip() + "'"
+                        + (nearest == null ? "; \\? lists them" : " (did you mean '\\" + nearest + "'?)"));
+        }
+    }
+
+    private void timing(@Nullable String argument) {
+        if (argument == null) {
+            timing = !timing;
+        } else if (argument.equalsIgnoreCase("on") || argument.equalsIgnoreCase("off")) {
+            timing = argument.equalsIgnoreCase("on");
+        } else {
+            throw new UsageException("\\timing takes on or off, not '" + argument + "'");
+        }
+        session.messages().line("Timing is " + (timing ? "on." : "off."));
+    }
+
+    /**
+     * Sets the table and prints its name. The prompt does not change, because programs that control a session rely on
+     * it.
+     */
+    private void use(List<String> arguments) throws IOException {
+        DatabaseSource source = session.shared();
+        if (arguments.size() > 1) {
+            throw new UsageException("\\use takes one table; put quotes around a name with spaces");
+        }
+        if (!arguments.isEmpty()) {
+            TableName table = TableOption.parse(arguments.get(0));
+            if (source != null) {
+                try {
+                    source.reading(db -> {
+                        UnknownTable.note(db, table, session.messages());
+                        return table;
+                    });
+                } catch (NoDatabaseException e) {
+                    session.messages().note(e.getMessage() + " yet: the first write creates it");
+                }
+            }
+            session.use(table);
+        }
+        session.messages().line("Table is " + Text.printable(session.table().toString()) + ".");
+    }
+
+    private void output(@Nullable String argument) {
+        if (argument != null && argument.equalsIgnoreCase("auto")) {
+            session.format(null);
+        } else if (argument != null) {
+            OutputFormat format = OutputFormat.named(argument);
+            if (format == null) {
+                List<String> known =
+                        BaseCommand.RECORDS.stream().map(OutputFormat::toString).toList();
+                String nearest = Mistyped.nearest(argument, known);
+                throw new UsageException("\\output '" + argument + "': there are " + known + " and auto"
+                        + (nearest == null ? "" : " (did you mean '" + nearest + "'?)"));
+            }
+            session.format(format);
+        }
+        OutputFormat format = session.format();
+        session.messages().line("Output is " + (format == null ? "auto." : format + "."));
+    }
+}

@@ -1,0 +1,47 @@
+package io.blockdb.cli;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Text;
+import io.blockdb.proof.Bundle;
+import java.io.IOException;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code tx receipt}: prints the bundle of a transaction. */
+@Command(
+        name = "receipt",
+        description = "Print the proof that all of a transaction has happened.",
+        footer = {
+            "",
+            "Needs --url. The bundle names every key that the transaction has written, in all shards, with the",
+            "digest of its value. 'check-receipt' checks it with the keys that 'key' prints. Exit code 1: the",
+            "transaction is not committed. An open one stays open.",
+            "",
+            "Examples:",
+            "  blockdb-cli --url http://127.0.0.1:8080 tx receipt \"$ID\" > transfer.json",
+            "  blockdb-cli check-receipt transfer.json --key \"$(cat blockdb.vkey)\""
+        })
+final class TxReceiptCommand extends BaseCommand {
+
+    @Parameters(index = "0", paramLabel = "ID", description = "The tx_id of a transaction, or of a batch over shards.")
+    private String id;
+
+    @Option(names = "--cosigned", description = "Have a majority of the members of each ledger sign.")
+    private boolean cosigned;
+
+    @Override
+    public Integer call() throws IOException {
+        Bundle bundle = RemoteSource.required(root(), "tx receipt").ledger(null, cosigned).bundle(id);
+        if (bundle == null) {
+            messages()
+                    .error("no ledger has a commit of transaction '" + Text.printable(id)
+                            + "': it is unknown, open or aborted, or it has written nothing");
+            return ExitCode.NO;
+        }
+        out().line(bundle.toJson());
+        return ExitCode.DONE;
+    }
+}

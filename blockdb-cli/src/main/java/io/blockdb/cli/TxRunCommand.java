@@ -1,0 +1,65 @@
+package io.blockdb.cli;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.io.UserPath;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code tx run}: runs the commands of a file in a transaction, and commits it at the end. */
+@Command(
+        name = "run",
+        description = "Run the commands of a file, and commit them together at the end.",
+        footer = {
+            "",
+            "Each line is a command as in interactive mode, and # begins a comment. If a command fails, nothing is",
+            "written. If somebody has changed what the commands have read, nothing is written either: run it again.",
+            "",
+            "Examples:",
+            "  blockdb-cli tx run transfer.txt",
+            "  blockdb-cli tx run - < transfer.txt"
+        })
+final class TxRunCommand extends BaseCommand {
+    @Parameters(paramLabel = "FILE", description = "The script; - reads it from standard input.")
+    private String file = "";
+
+    @Override
+    public Integer call() throws IOException {
+        Session session = session();
+        if (session.shared() != null) {
+            throw new UsageException("tx run does not work in interactive mode: use begin and commit");
+        }
+        if (file.equals("-")) {
+            return run(session, session.streams().in());
+        }
+        try (InputStream script = Files.newInputStream(UserPath.of(file))) {
+            return run(session, script);
+        }
+    }
+
+    private int run(Session session, InputStream script) throws IOException {
+        return SharedSource.share(root(), session, false, source -> {
+            SessionTransaction.begin(session);
+            int failed = new Conversation(session, new PipedLines(script)).run(true);
+            if (failed != ExitCode.DONE) {
+                messages().note("nothing was written");
+                return failed;
+            }
+            if (!SessionTransaction.isOpen(session)) {
+                throw new UsageException("the script has ended its transaction itself: leave out commit and rollback");
+            }
+            long height = SessionTransaction.commit(session);
+            out().line(
+                            height < 0
+                                    ? "Transaction committed; it wrote nothing"
+                                    : "Transaction committed in block " + Counts.format(height));
+            return ExitCode.DONE;
+        });
+    }
+}

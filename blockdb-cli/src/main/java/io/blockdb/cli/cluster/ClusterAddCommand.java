@@ -1,0 +1,45 @@
+package io.blockdb.cli.cluster;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Text;
+import io.blockdb.client.wire.AdminCalls;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code cluster add}: adds a running server to a cluster. */
+@Command(
+        name = "add",
+        description = "Add a running server to the cluster.",
+        footer = {
+            "",
+            "Start the server first, with --join and the address of a member. It then joins by itself; this",
+            "command returns once it is a member.",
+            "",
+            "Examples:",
+            "  blockdb-cli --url http://10.0.0.1:8080 cluster add node4 10.0.0.4:8080"
+        })
+final class ClusterAddCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "NODE", description = "The server's --cluster-id.")
+    private String node;
+
+    @Parameters(index = "1", paramLabel = "HOST:PORT", description = "Where it serves clients.")
+    private String address;
+
+    @Option(
+            names = "--raft-address",
+            paramLabel = "HOST:PORT",
+            description = "Where the other members reach it; default: PORT + 1000.")
+    private @Nullable String raftAddress;
+
+    @Override
+    public Integer call() throws IOException {
+        RemoteSource.required(root(), "cluster add").ask(AdminCalls.addMember(node, address, raftAddress));
+        out().line(Text.printable(node) + " is a member of the cluster");
+        return ExitCode.DONE;
+    }
+}

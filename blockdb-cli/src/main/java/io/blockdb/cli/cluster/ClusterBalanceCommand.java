@@ -1,0 +1,103 @@
+package io.blockdb.cli.cluster;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.remote.RemoteDatabase;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code cluster balance}: shows which replicas of shards have to move, or waits until they have. */
+@Command(
+        name = "balance",
+        description = "Wait until the shards are spread evenly, or show what is left.",
+        footer = {
+            "",
+            "The cluster moves replicas by itself, so this command changes nothing. In a step, a member copies a",
+            "shard (add), leaves it (remove), deletes an unused copy (delete), or becomes its leader (lead).",
+            "A step for a member that is down waits until the member is back or is removed.",
+            "",
+            "Examples:",
+            "  blockdb-cli --url http://10.0.0.1:8080 cluster balance --plan",
+            "  blockdb-cli --url http://10.0.0.1:8080 cluster balance"
+        })
+final class ClusterBalanceCommand extends BaseCommand {
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final Column MOVES = new Column("moves", "", Column.Kind.OBJECT);
+    private static final List<Column> COLUMNS = List.of(
+            Column.number("shard", "SHARD"),
+            Column.text("action", "ACTION"),
+            Column.text("member", "MEMBER"),
+            Column.text("reason", "REASON"),
+            Column.text("waits_for", "WAITS BECAUSE"));
+
+    @Option(names = "--plan", description = "Print the steps that are left and why, and do not wait.")
+    private boolean plan;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        RemoteDatabase server = RemoteSource.required(root(), "cluster balance");
+        List<Map<?, ?>> moves = moves(server);
+        String told = "";
+        while (!plan && !moves.isEmpty()) {
+            String progress = progress(moves);
+            if (!progress.equals(told)) {
+                messages().line(progress);
+                told = progress;
+            }
+            session().cancellation().pause(LOOK_NANOS);
+            moves = moves(server);
+        }
+        print(moves, format);
+        return ExitCode.DONE;
+    }
+
+    private static List<Map<?, ?>> moves(RemoteDatabase server) throws IOException {
+        return ClusterStatusCommand.objects(server.tell("/cluster/balance"), MOVES.name());
+    }
+
+    private static String progress(List<Map<?, ?>> moves) {
+        Optional<Map<?, ?>> possible =
+                moves.stream().filter(move -> "".equals(move.get("waits_for"))).findFirst();
+        Map<?, ?> next = possible.orElse(moves.get(0));
+        return Text.printable("%s left; next: %s shard %s on %s%s"
+                .formatted(
+                        Counts.format(moves.size(), "step"),
+                        next.get("action"),
+                        next.get("shard"),
+                        next.get("member"),
+                        possible.isPresent() ? "" : ", but " + next.get("waits_for")));
+    }
+
+    private void print(List<Map<?, ?>> moves, OutputFormat format) throws IOException {
+        if (format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(out(), List.of(MOVES), false)) {
+                rows.add(moves);
+            }
+        } else if (moves.isEmpty()) {
+            out().line("The cluster is balanced: nothing has to move");
+        } else {
+            try (Rows rows = Rows.of(format, session(), COLUMNS)) {
+                for (Map<?, ?> move : moves) {
+                    rows.add(ClusterStatusCommand.cells(move, COLUMNS));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package io.blockdb.cli.cluster;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.UsageException;
+import java.io.IOException;
+import picocli.CommandLine.Command;
+
+/** {@code cluster}: the commands about a cluster of servers. */
+@Command(
+        name = "cluster",
+        description = "See and change the members of a cluster, or try one out.",
+        subcommands = {
+            ClusterStatusCommand.class,
+            ClusterHealthCommand.class,
+            ClusterAddCommand.class,
+            ClusterRemoveCommand.class,
+            ClusterBalanceCommand.class,
+            ClusterRecoverCommand.class,
+            ClusterDemoCommand.class
+        },
+        synopsisSubcommandLabel = "status|health|add|remove|balance|recover|demo",
+        footer = {
+            "",
+            "Examples:",
+            "  blockdb-cli cluster demo",
+            "  blockdb-cli --url http://127.0.0.1:8080 cluster status"
+        })
+public final class ClusterCommand extends BaseCommand {
+    @Override
+    public Integer call() throws IOException {
+        throw new UsageException(
+                "cluster needs one of status, health, add, remove, balance, recover, demo; see 'blockdb-cli cluster --help'");
+    }
+}

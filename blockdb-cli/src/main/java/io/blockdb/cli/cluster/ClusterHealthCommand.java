@@ -1,0 +1,72 @@
+package io.blockdb.cli.cluster;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.remote.RemoteDatabase;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+
+/** {@code cluster health}: whether every shard has a leader and every replica makes progress. */
+@Command(
+        name = "health",
+        description = "Ask whether all members of the cluster are well.",
+        footer = {
+            "",
+            "Exit code 1: a member is not well (degraded), or a shard has no leader or the",
+            "member that was asked cannot write (unhealthy).",
+            "",
+            "Examples:",
+            "  blockdb-cli --url http://127.0.0.1:8080 cluster health",
+            "  blockdb-cli --url http://127.0.0.1:8080 cluster health --output json"
+        })
+final class ClusterHealthCommand extends BaseCommand {
+    private static final List<Column> COLUMNS = List.of(
+            Column.text("status", ""),
+            Column.number("members", ""),
+            Column.text("leader", ""),
+            Column.text("cause", ""),
+            Column.number("losses_survived", ""));
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        RemoteDatabase server = RemoteSource.required(root(), "cluster health");
+        Map<String, Object> health = server.tell("/cluster/health");
+        boolean healthy = "healthy".equals(health.get("status"));
+        if (format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(out(), COLUMNS, false)) {
+                rows.add(
+                        health.get("status"),
+                        health.get("members"),
+                        health.get("leader"),
+                        health.get("cause"),
+                        health.get("losses_survived"));
+            }
+        } else {
+            Object cause = health.get("cause");
+            out().line("The cluster is " + Text.printable(String.valueOf(health.get("status")))
+                    + (cause == null || cause.equals("") ? "" : ": " + Text.printable(cause.toString())));
+            if (health.get("losses_survived") instanceof Number losses && !healthy) {
+                out().line(
+                                losses.longValue() == 0
+                                        ? "It cannot survive the loss of another member"
+                                        : "It survives the loss of "
+                                                + Counts.format(losses.longValue(), "more member"));
+            }
+        }
+        return healthy ? ExitCode.DONE : ExitCode.NO;
+    }
+}

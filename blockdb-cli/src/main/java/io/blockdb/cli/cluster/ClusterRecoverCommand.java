@@ -1,0 +1,167 @@
+package io.blockdb.cli.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Confirmation;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.proofs.ShardDirectories;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.NoDatabaseException;
+import io.blockdb.db.Options;
+import io.blockdb.proof.ShardLayout;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * {@code cluster recover}: prepares the directory of a stopped member for a new cluster. It only writes the file {@code
+ * raft/RECOVER}. The server does the rest when it starts, because only then are all survivors known.
+ */
+@Command(
+        name = "recover",
+        description = "Prepare a stopped member to form a new cluster.",
+        footer = {
+            "",
+            "Use it if a majority of the members is lost for good, or to move all members to",
+            "other addresses. Stop all members that are left, and run it on each one's data",
+            "directory. Then start them with the new --peers, beside any empty servers. They",
+            "continue with the best copy of each ledger. A member of the former cluster stops",
+            "when it meets them.",
+            "",
+            "Exit code 1: the question was answered with no.",
+            "",
+            "Examples:",
+            "  blockdb-cli -d node1_data cluster recover",
+            "  blockdb-cli -d node1_data cluster recover --alone --yes",
+            "  blockdb-cli -d node3_data cluster recover --rejoin"
+        })
+final class ClusterRecoverCommand extends BaseCommand {
+    @Option(names = "--alone", description = "This is the only server left. It may then start without --peers.")
+    private boolean alone;
+
+    @Option(
+            names = "--rejoin",
+            description = "The cluster still works, and only this member's Raft log is damaged. It keeps its ledger and"
+                    + " joins again.")
+    private boolean rejoin;
+
+    @Option(names = "--yes", description = "Do not ask.")
+    private boolean yes;
+
+    @Override
+    public Integer call() throws IOException {
+        Path directory = database().directory();
+        if (directory == null) {
+            throw new UsageException(
+                    "cluster recover works on the data directory of a stopped member: name it with -d");
+        }
+        if (alone && rejoin) {
+            throw new UsageException("--alone forms a new cluster, and --rejoin joins the old one: give only one");
+        }
+        if (!Files.exists(directory.resolve("raft/PEER"))) {
+            throw new UsageException(
+                    directory + " is not the data directory of a member of a cluster, so there is nothing"
+                            + " to recover. Start it with --peers to form a cluster");
+        }
+        Options options = Options.defaults()
+                .withCreateIfMissing(false)
+                .withCheckpointIntervalMillis(0)
+                .withCheckpointAtClose(false);
+        // Holds the lock, so no server runs here meanwhile.
+        try (BlockDb first = BlockDb.open(directory, options)) {
+            List<Integer> missing = show(directory, first, options);
+            if (alone && !missing.isEmpty()) {
+                throw new UsageException(
+                        "this server lacks shards, so it cannot go on alone. Leave out --alone, and start"
+                                + " it beside servers that have them, or beside a restored backup");
+            }
+            explain();
+            if (!yes
+                    && !Confirmation.ask(
+                            session(),
+                            rejoin ? "Join again?" : "Give up the former cluster?",
+                            "this would give up this member's place in its cluster")) {
+                messages().line("Nothing was changed");
+                return ExitCode.NO;
+            }
+            mark(directory.resolve("raft"));
+        }
+        out().line(next());
+        return ExitCode.DONE;
+    }
+
+    /** Prints where each ledger ends. Returns the shards that are not here. */
+    private List<Integer> show(Path directory, BlockDb first, Options options) throws IOException {
+        ShardLayout layout = first.shard().layout();
+        out().line(Text.printable(directory.toString()) + " holds:");
+        out().line("  " + (layout == null ? "the ledger" : "shard 0") + end(first));
+        List<Integer> missing = new ArrayList<>();
+        ShardDirectories shards = new ShardDirectories(directory, options);
+        for (int shard = 1; layout != null && shard < layout.count(); shard++) {
+            try (BlockDb ledger = shards.open(shard)) {
+                out().line("  shard " + shard + end(ledger));
+            } catch (NoDatabaseException e) {
+                out().line("  no copy of shard " + shard);
+                missing.add(shard);
+            }
+        }
+        return missing;
+    }
+
+    private static String end(BlockDb ledger) {
+        LedgerPoint head = ledger.engine().head();
+        return head == null
+                ? " without any block"
+                : " up to block " + (head.blocks() - 1) + " of "
+                        + Instant.EPOCH
+                                .plus(head.timestamp(), ChronoUnit.MICROS)
+                                .truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    private void explain() throws IOException {
+        if (rejoin) {
+            out().line("This member gives up its Raft log and its votes. Nothing is lost if the others have a leader.");
+            return;
+        }
+        out().line("A write that was acknowledged later is lost, unless a server of the new cluster");
+        out().line("has it in its ledger or its Raft log. Nothing is lost if a majority takes part.");
+        out().line("With shards, the server that forms the cluster lists each transaction that has");
+        out().line("lost a part, in its log and in raft/LOST_TRANSACTIONS.");
+    }
+
+    private String next() {
+        if (rejoin) {
+            return "Start this server as before. It joins its cluster again";
+        }
+        return alone
+                ? "Start this server. It forms a new cluster, which others can join with --join"
+                : "Do the same on the other servers that are left. Then start all with the new --peers";
+    }
+
+    private void mark(Path raft) throws IOException {
+        String word = rejoin ? "rejoin" : alone ? "alone" : "together";
+        Path temporary = Files.write(raft.resolve("RECOVER.tmp"), (word + "\n").getBytes(UTF_8));
+        sync(temporary);
+        Files.move(temporary, raft.resolve("RECOVER"), StandardCopyOption.ATOMIC_MOVE);
+        sync(raft);
+    }
+
+    private static void sync(Path path) throws IOException {
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
+            file.force(true);
+        }
+    }
+}

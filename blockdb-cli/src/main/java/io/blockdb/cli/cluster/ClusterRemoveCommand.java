@@ -1,0 +1,85 @@
+package io.blockdb.cli.cluster;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.NotAllowedException;
+import java.io.IOException;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code cluster remove}: removes a member from a cluster. */
+@Command(
+        name = "remove",
+        description = "Remove a member from the cluster.",
+        footer = {
+            "",
+            "A leader hands over first. The removed server keeps its data directory. With shards, the command",
+            "returns once other members have taken over its shards. Keep its server running until then.",
+            "",
+            "Examples:",
+            "  blockdb-cli --url http://10.0.0.1:8080 cluster remove node4"
+        })
+final class ClusterRemoveCommand extends BaseCommand {
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    @Parameters(index = "0", paramLabel = "NODE", description = "The member's name.")
+    private String node;
+
+    @Override
+    public Integer call() throws IOException {
+        RemoteDatabase server = RemoteSource.required(root(), "cluster remove");
+        long told = 0;
+        for (long left; (left = remove(server, told > 0)) > 0; told = left) {
+            if (left != told) {
+                messages()
+                        .line("Keep " + Text.printable(node) + " running: " + Counts.format(left, "shard")
+                                + " must still move");
+            }
+            session().cancellation().pause(LOOK_NANOS);
+        }
+        out().line(Text.printable(node) + " is no longer a member of the cluster");
+        return ExitCode.DONE;
+    }
+
+    /**
+     * Asks for the removal, and returns how many shards must still move. A removed server refuses the request but still
+     * reports the status. So the status decides what a refusal means.
+     *
+     * @param begun whether shards were seen moving before
+     */
+    private long remove(RemoteDatabase server, boolean begun) throws IOException {
+        try {
+            server.ask(AdminCalls.removeMember(node));
+            return 0;
+        } catch (NotAllowedException e) {
+            throw e;
+        } catch (IOException refusal) {
+            Map<?, ?> status = status(server, refusal);
+            ShardTable shards = new ShardTable(status);
+            if (!shards.lacksMember(node)) {
+                throw refusal;
+            }
+            long left = shards.needing(node);
+            if (left == 0 && !begun && !node.equals(status.get("node_id"))) {
+                server.ask(AdminCalls.removeMember(node)); // Either the last shard has just moved, or there never was such a member.
+            }
+            return left;
+        }
+    }
+
+    private static Map<?, ?> status(RemoteDatabase server, IOException refusal) throws IOException {
+        try {
+            return server.tell("/cluster/status");
+        } catch (IOException e) {
+            refusal.addSuppressed(e);
+            throw refusal;
+        }
+    }
+}

@@ -1,0 +1,158 @@
+package io.blockdb.cli.cluster;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.remote.RemoteDatabase;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+
+/** {@code cluster status}: lists the members of the cluster, as the server that is asked knows them. */
+@Command(
+        name = "status",
+        description = "List the members of the cluster, as the server knows them.",
+        footer = {
+            "",
+            "A server that is no member of a cluster lists itself. Three columns appear only when a member needs",
+            "attention. LAG is how many blocks it lacks, and the age of the oldest. CLOCK is how far its clock is",
+            "ahead (+) or behind (-) if that is 100 ms or more. ERASURES is 'pending' while its disk may still hold",
+            "an erased value. With shards, a second table shows where each shard is. OPEN PARTS is how many",
+            "transactions are being committed in it.",
+            "",
+            "Examples:",
+            "  blockdb-cli --url http://127.0.0.1:8080 cluster status",
+            "  blockdb-cli --url http://127.0.0.1:8080 cluster status --output json"
+        })
+final class ClusterStatusCommand extends BaseCommand {
+    private static final List<Column> COLUMNS = List.of(
+            Column.text("cluster_id", ""),
+            Column.text("node_id", ""),
+            Column.text("state", ""),
+            Column.number("term", ""),
+            Column.text("leader", ""),
+            new Column("nodes", "", Column.Kind.OBJECT));
+
+    private static final List<Column> MEMBERS = List.of(
+            Column.text("id", "NODE"),
+            Column.text("address", "ADDRESS"),
+            Column.text("state", "STATE"),
+            Column.time("last_heartbeat", "LAST HEARTBEAT"),
+            Column.number("match_height", "HEIGHT"));
+
+    private static final Column LAG = Column.text("lag_blocks", "LAG");
+    private static final Column CLOCK = Column.text("clock_offset_ms", "CLOCK");
+    private static final Column ERASURES = Column.text("holds_erased_values", "ERASURES");
+
+    /** A clock that differs less is not shown. */
+    private static final long OFFSET_SHOWN_MILLIS = 100;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        RemoteDatabase server = RemoteSource.required(root(), "cluster status");
+        Map<String, Object> cluster = server.tell("/cluster/status");
+        if (format == OutputFormat.JSON) {
+            List<Column> columns = new ArrayList<>(COLUMNS);
+            if (cluster.containsKey("shards")) {
+                columns.add(new Column("shards", "", Column.Kind.OBJECT));
+            }
+            try (Rows rows = Rows.object(out(), columns, false)) {
+                rows.add(cells(cluster, columns));
+            }
+            return ExitCode.DONE;
+        }
+        out().line("Cluster %s, term %s, leader %s; asked was %s (%s)"
+                .formatted(
+                        shown(cluster, "cluster_id"),
+                        shown(cluster, "term"),
+                        shown(cluster, "leader"),
+                        shown(cluster, "node_id"),
+                        shown(cluster, "state")));
+        print(objects(cluster, "nodes"));
+        new ShardTable(cluster).print(session());
+        return ExitCode.DONE;
+    }
+
+    /** The objects of an array in an answer; empty if there is no such array. */
+    static List<Map<?, ?>> objects(Map<?, ?> answer, String name) {
+        List<Map<?, ?>> objects = new ArrayList<>();
+        if (answer.get(name) instanceof List<?> items) {
+            for (Object item : items) {
+                if (item instanceof Map<?, ?> fields) {
+                    objects.add(fields);
+                }
+            }
+        }
+        return objects;
+    }
+
+    private void print(List<Map<?, ?>> members) throws IOException {
+        List<Column> columns = new ArrayList<>(MEMBERS);
+        if (members.stream().anyMatch(member -> number(member, LAG.name()) > 0)) {
+            columns.add(LAG);
+        }
+        if (members.stream().anyMatch(member -> Math.abs(number(member, CLOCK.name())) >= OFFSET_SHOWN_MILLIS)) {
+            columns.add(CLOCK);
+        }
+        if (members.stream().anyMatch(ClusterStatusCommand::holdsErased)) {
+            columns.add(ERASURES);
+        }
+        try (Rows rows = Rows.of(OutputFormat.TABLE, session(), columns)) {
+            for (Map<?, ?> member : members) {
+                @Nullable Object[] cells = cells(member, columns);
+                for (int i = MEMBERS.size(); i < cells.length; i++) {
+                    cells[i] = text(member, columns.get(i));
+                }
+                rows.add(cells);
+            }
+        }
+    }
+
+    private static String text(Map<?, ?> member, Column column) {
+        long number = number(member, column.name());
+        if (column.equals(LAG)) {
+            return number == 0
+                    ? "none"
+                    : String.format(Locale.ROOT, "%d (%.1f s)", number, number(member, "lag_ms") / 1000.0);
+        }
+        if (column.equals(CLOCK)) {
+            return String.format(Locale.ROOT, "%+.1f s", number / 1000.0);
+        }
+        return holdsErased(member) ? "pending" : "done";
+    }
+
+    private static long number(Map<?, ?> member, String field) {
+        return member.get(field) instanceof Number number ? number.longValue() : 0;
+    }
+
+    private static boolean holdsErased(Map<?, ?> member) {
+        return Boolean.TRUE.equals(member.get(ERASURES.name()));
+    }
+
+    static String shown(Map<?, ?> fields, String name) {
+        Object value = fields.get(name);
+        return value == null || value.equals("") ? "none" : Text.printable(value.toString());
+    }
+
+    static @Nullable Object[] cells(Map<?, ?> fields, List<Column> columns) {
+        @Nullable Object[] cells = new @Nullable Object[columns.size()];
+        for (int i = 0; i < cells.length; i++) {
+            cells[i] = fields.get(columns.get(i).name());
+        }
+        return cells;
+    }
+}

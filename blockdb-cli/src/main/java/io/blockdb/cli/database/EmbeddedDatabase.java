@@ -1,0 +1,190 @@
+package io.blockdb.cli.database;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.frame.RootCommand;
+import io.blockdb.db.BackupOptions;
+import io.blockdb.db.BackupReport;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Clocks;
+import io.blockdb.db.Commit;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.Erasure;
+import io.blockdb.db.IndexInfo;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Stats;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.Receipt;
+import io.blockdb.service.LocalStore;
+import io.blockdb.service.Replica;
+import io.blockdb.service.Store;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A database that is open in this process. Whoever opened it closes it.
+ *
+ * <p>Threading: as {@link BlockDb}.
+ */
+public final class EmbeddedDatabase implements Database, Replica {
+    private final BlockDb db;
+    private final BeforeReading beforeReading;
+
+    /** Runs before keys or tables are read. */
+    interface BeforeReading {
+        void run() throws IOException;
+    }
+
+    public EmbeddedDatabase(BlockDb db) {
+        this(db, () -> {});
+    }
+
+    EmbeddedDatabase(BlockDb db, BeforeReading beforeReading) {
+        this.db = db;
+        this.beforeReading = beforeReading;
+    }
+
+    @Override
+    public BlockDb database() {
+        return db;
+    }
+
+    @Override
+    public Store store() throws IOException {
+        beforeReading.run();
+        return new LocalStore(this);
+    }
+
+    /** Only the cluster knows which shard gets a write. */
+    @Override
+    public Store writable() throws IOException {
+        OneShard.refuse(db, "write");
+        return new LocalStore(this);
+    }
+
+    @Override
+    public void buildIndexes(CopyProgress progress) throws IOException {
+        db.buildIndexes(progress);
+    }
+
+    /**
+     * Returns the engine, for work that is only possible with the directory.
+     *
+     * @throws IllegalStateException if the database is on a server; call {@link RootCommand#requireDirectory} first
+     */
+    public static BlockDb engine(Database database) {
+        if (database instanceof EmbeddedDatabase embedded) {
+            return embedded.db;
+        }
+        throw new IllegalStateException("the database is not open in this process");
+    }
+
+    @Override
+    public String author() {
+        return "";
+    }
+
+    @Override
+    public Accounts accounts() {
+        return new EmbeddedAccounts(db.principals(), Clocks.calendar());
+    }
+
+    @Override
+    public long expiryAfter(Duration lifetime) {
+        return db.expiryAfter(lifetime);
+    }
+
+    @Override
+    public List<IndexInfo> indexes() throws IOException {
+        beforeReading.run();
+return db.indexes();
+    }
+
+    @Override
+    public ErasedValue erase(
+            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
+            throws IOException {
+        Commit commit = db.erase(table, key, sequence, reason, author);
+        db.awaitErased(commit);
+        return new ErasedValue(commit, db.copiesOf(sequence), List.of());
+    }
+
+    @Override
+    public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
+        beforeReading.run();
+db.erasures(pendingOnly, visitor);
+    }
+
+    @Override
+    public long height() {
+        return db.snapshot().height();
+    }
+
+    @Override
+    public void requireWhole() throws IOException {
+        db.engine().requireWhole();
+    }
+
+    @Override
+    public void refresh() throws IOException {
+        db.refresh();
+    }
+
+    @Override
+    public Figures figures() throws IOException {
+        Stats stats = db.stats();
+        return new Figures(stats, SignedAt.micros(stats), db.writer());
+    }
+
+    @Override
+    public @Nullable Checkpoint newestCheckpoint() throws IOException {
+        return db.newestCheckpoint();
+    }
+
+    @Override
+    public Checkpoint checkpoint() throws IOException {
+        return db.checkpoint();
+    }
+
+    @Override
+    public @Nullable Receipt coveredReceipt(EntryKey entry) throws IOException {
+        return covers(db.newestCheckpoint(), entry.sequence()) ? db.receipt(entry.sequence()) : null;
+    }
+
+    @Override
+    public Receipt receipt(EntryKey entry) throws IOException {
+        if (!covers(db.newestCheckpoint(), entry.sequence())) {
+            db.checkpoint();
+        }
+        return db.receipt(entry.sequence());
+    }
+
+    private boolean covers(@Nullable Checkpoint signed, long sequence) throws IOException {
+        return signed != null && signed.treeSize() > db.blockOf(sequence).height();
+    }
+
+    @Override
+    public ConsistencyProof consistency(long from, long to) throws IOException {
+        return db.consistency(from, to);
+    }
+
+    @Override
+    public List<LedgerKey> keys() throws IOException {
+        return db.keys();
+    }
+
+    @Override
+    public KeyRotation rotateKey(boolean lost) throws IOException {
+        return lost ? db.replaceLostKey() : db.rotateKey();
+    }
+
+    @Override
+    public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
+        OneShard.refuse(db, "back up all shards");
+        return db.backup(directory, how, progress);
+    }
+}

@@ -1,0 +1,44 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.cli.output.Column;
+import io.blockdb.service.Entry;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The columns that name the author of an entry. Output has them only if one of its entries has an author. */
+final class AuthorColumns {
+    private AuthorColumns() {}
+
+    static boolean isNamed(Entry entry) {
+        return entry.author() != null && !entry.author().id().isEmpty();
+    }
+
+    /** The columns, and after them the author's id and name. */
+    static List<Column> after(List<Column> columns) {
+        List<Column> all = new ArrayList<>(columns);
+        all.add(Column.text("author", ""));
+        all.add(Column.text("author_name", ""));
+        return all;
+    }
+
+    /** The cells, and after them the id and the name of the entry's author. */
+    static @Nullable Object[] after(@Nullable Object[] cells, Entry entry) {
+        @Nullable Object[] all = Arrays.copyOf(cells, cells.length + 2);
+        if (isNamed(entry) && entry.author() != null) {
+            all[cells.length] = entry.author().id();
+            all[cells.length + 1] = entry.author().name();
+        }
+        return all;
+    }
+
+    /** The author for a table, such as {@code ada (5f0c3a9e1b7d2c44)}. */
+    static @Nullable String text(Entry entry) {
+        Entry.Author author = entry.author();
+        if (author == null || author.id().isEmpty()) {
+            return null;
+        }
+        return author.name() == null ? author.id() : author.name() + " (" + author.id() + ")";
+    }
+}

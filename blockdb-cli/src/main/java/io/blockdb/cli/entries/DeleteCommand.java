@@ -1,0 +1,132 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Encoding;
+import io.blockdb.cli.frame.Limits;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.db.Commit;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.WriteBatch;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code delete}: deletes a key of a versioned table, or all keys with a prefix. */
+@Command(
+        name = "delete",
+        description = "Delete a key of a versioned table, or all keys with a prefix; the history stays.",
+        footer = {
+            "",
+            "Keys of write-once tables, such as the table default, cannot be deleted.",
+            "",
+            "On a terminal --prefix shows how many keys there are and asks for confirmation; elsewhere it needs",
+            "--yes. It deletes 1,000 keys at a time. If it is interrupted, some keys are deleted; run it again to",
+            "delete the rest. Keys that others add in the meantime stay. Keys that others change in the meantime",
+            "are deleted.",
+            "",
+            "Examples:",
+            "  blockdb-cli table create sessions --policy versioned",
+            "  blockdb-cli delete session/7 --table sessions",
+            "  blockdb-cli delete --prefix session/ --table sessions --yes"
+        })
+public final class DeleteCommand extends BaseCommand {
+    static final String DONE = "Successfully deleted key";
+
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "KEY",
+            description = "The key: text, 1 to 64,000 bytes of UTF-8.")
+    private @Nullable String key;
+
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "Delete all keys that begin with this.")
+    private @Nullable String prefix;
+
+    @Option(names = "--yes", description = "With --prefix: delete without asking.")
+    private boolean yes;
+
+    @Option(
+            names = "--if-sequence",
+            paramLabel = "N",
+            description = "Delete only if the newest entry of KEY has this sequence number, as 'history' shows it.")
+    private @Nullable Long ifSequence;
+
+    @Option(
+            names = "--key-encoding",
+            paramLabel = "ENCODING",
+            description = "How KEY and --prefix are written: text (default), base64 or hex.")
+    private @Nullable Encoding encoding;
+
+    @Mixin
+    private TableOption table;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        Encoding written = encoding == null ? Encoding.TEXT : encoding;
+        String one = key;
+        String many = prefix;
+        if (one != null && many != null) {
+            throw new UsageException("KEY and --prefix exclude each other");
+        }
+        if (many != null && ifSequence != null) {
+            throw new UsageException("--if-sequence needs KEY");
+        }
+        if (many != null) {
+            byte[] begin = written.decode("--prefix", many);
+            return new PrefixDeletion(session(), table.toWrite(), begin).run(database(), yes, format);
+        }
+        if (one == null || yes) {
+            throw new UsageException(
+                    one == null ? "KEY is missing; --prefix deletes all keys with a prefix" : "--yes needs --prefix");
+        }
+        byte[] bytes = Limits.key(written.decode("KEY", one));
+        TableName name = table.toWrite();
+        WriteBatch batch = new WriteBatch().delete(name, bytes);
+        if (ifSequence != null) {
+            batch.expect(name, bytes, ifSequence);
+        }
+        Commit commit = database().signing(db -> delete(db, name, batch));
+        Written.print(out(), format, DONE, name, bytes, commit);
+        return ExitCode.DONE;
+    }
+
+    /**
+     * Deletes a key. If the table does not exist, the error says so, instead of saying that the table is write-once.
+     */
+    private static Commit delete(Database db, TableName table, WriteBatch batch) throws IOException {
+        try {
+            return db.write(batch);
+        } catch (RefusedException e) {
+            if (e.reason() == RefusedException.Reason.NOT_VERSIONED && isMissing(db, table, e)) {
+                throw new RefusedException(
+                        RefusedException.Reason.NO_SUCH_TABLE, List.of(), "there is no table '" + table + "'");
+            }
+            throw e;
+        }
+    }
+
+    /** Whether the table does not exist. Returns false if that is unknown, so that the original refusal is reported. */
+    private static boolean isMissing(Database db, TableName table, RefusedException refusal) {
+        try {
+            return db.tables().stream().noneMatch(info -> info.name().equals(table));
+        } catch (IOException e) {
+            refusal.addSuppressed(e);
+            return false;
+        }
+    }
+}

@@ -1,0 +1,203 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.EntryKey;
+import io.blockdb.cli.database.OneShard;
+import io.blockdb.cli.frame.AtOption;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.proofs.ReceiptFile;
+import io.blockdb.cli.proofs.SigningSource;
+import io.blockdb.cli.proofs.TrustedKeys;
+import io.blockdb.cli.proofs.VerifiedRead;
+import io.blockdb.db.ErasedException;
+import io.blockdb.db.Revision;
+import io.blockdb.proof.Receipt;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.Place;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code get}: prints the value of one key. */
+@Command(
+        name = "get",
+        description = "Print the value of a key.",
+        footer = {
+            "",
+            "Examples:",
+            "  blockdb-cli get greeting",
+            "  blockdb-cli get -- -5                     a key that begins with -",
+            "  blockdb-cli get photo --raw > photo.jpg",
+            "  blockdb-cli get YmluYXJ5 --base64",
+            "  blockdb-cli get greeting --at 12          as it was when block 12 was the newest",
+            "  blockdb-cli get greeting --at 2026-06-30T23:59:59Z",
+            "  blockdb-cli get greeting --output json    with its position in the ledger, and its author",
+            "  blockdb-cli get greeting --receipt FILE   with a receipt that proves it to others",
+            "  blockdb-cli get greeting --verified       only if it is proved, and the history is unchanged",
+            "",
+            "--verified remembers the newest signed checkpoint of each ledger, in ~/.local/state/blockdb. If a",
+            "ledger does not continue the remembered one, the command fails with exit code 3. It cannot prove",
+            "that there is no newer value, or that a key is absent."
+        })
+public final class GetCommand extends BaseCommand {
+    private static final List<Column> COLUMNS = List.of(
+            Column.bytes("key", ""),
+            Column.bytes("value", ""),
+            Column.text("table", ""),
+            Column.number("sequence_number", ""),
+            Column.number("height", ""),
+            Column.text("block_hash", ""),
+            Column.time("timestamp", ""),
+            Column.time("expires_at", ""));
+
+    private static final List<OutputFormat> FORMATS = List.of(OutputFormat.TABLE, OutputFormat.RAW, OutputFormat.JSON);
+
+    @Mixin
+    private KeyArgument key;
+
+    @Option(
+            names = "--base64",
+            description = "Print the value in base64. KEY is looked up as text first, then as base64 if it is valid"
+                    + " base64.")
+    private boolean base64;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(
+            names = "--at",
+            paramLabel = "HEIGHT",
+            converter = AtOption.Text.class,
+            description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
+    private @Nullable AtOption at;
+
+    @Option(names = "--raw", description = "Print only the bytes of the value, without a newline, like --output raw.")
+    private boolean raw;
+
+    @Option(
+            names = "--receipt",
+            paramLabel = "FILE",
+            description = "Write the receipt of the entry to this file. Signs a checkpoint if none covers the entry.")
+    private @Nullable Path receiptFile;
+
+    @Option(
+            names = "--verified",
+            description = "Check the proof of the value, and that the ledger continues the one of the last check.")
+    private boolean verified;
+
+    @Option(
+            names = "--verifier-key",
+            paramLabel = "VKEY",
+            split = TrustedKeys.SEPARATOR,
+            splitSynopsisLabel = ",",
+            description = "With --verified: a key that may sign; default: the keys of the first check.")
+    private List<String> verifierKeys = new ArrayList<>();
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return FORMATS;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = raw && !formatGiven() ? OutputFormat.RAW : format();
+        if (raw && format != OutputFormat.RAW) {
+            throw new UsageException("--raw and --output " + format + " contradict each other");
+        }
+        ReceiptFile.check(receiptFile);
+        if (!verifierKeys.isEmpty() && !verified) {
+            throw new UsageException("--verifier-key needs --verified");
+        }
+        TableName name = table.toRead();
+        byte[] exact = key.bytes();
+        VerifiedRead proof = verified ? new VerifiedRead(session(), database(), verifierKeys) : null;
+        Optional<Entry> found = database().reading(db -> find(db, name, exact, format == OutputFormat.JSON ? Detail.AUTHOR : Detail.VALUE));
+        if (found.isEmpty()) {
+            return proof == null || proof.continues(name, exact)
+                    ? Failure.NOT_FOUND.report(messages())
+                    : ExitCode.COULD_NOT;
+        }
+        Revision revision = found.get().revision();
+        if (revision.value() == null) {
+            throw new ErasedException(revision.erasureSequence());
+        }
+        Entry shown = proof == null ? found.get() : proof.proved(found.get());
+        byte[] bytes = shown == null ? null : shown.revision().value();
+        if (shown == null || bytes == null) {
+            return ExitCode.COULD_NOT;
+        }
+        if (receiptFile != null) {
+            Receipt receipt = new SigningSource(database(), messages())
+                    .receipt(db -> new EntryKey(revision.sequence(), revision.table(), revision.key()));
+            if (receipt != null) {
+                ReceiptFile.write(receiptFile, receipt);
+            }
+        }
+        print(shown, bytes, format);
+        return ExitCode.DONE;
+    }
+
+    private Optional<Entry> find(Database db, TableName name, byte[] exact, Detail detail) throws IOException {
+        OneShard.note(db, name, messages());
+        Entry found = get(db, name, exact, detail);
+        if (found == null && base64 && !key.exact()) {
+            byte[] decoded = key.canonicalBase64();
+            found = decoded == null ? null : get(db, name, decoded, detail);
+        }
+        if (found == null) {
+            UnknownTable.note(db, name, messages());
+        }
+        return Optional.ofNullable(found);
+    }
+
+    private @Nullable Entry get(Database db, TableName name, byte[] bytes, Detail detail) throws IOException {
+        try {
+            return AtOption.of(db, at).get(name, bytes, detail);
+        } catch (NoSuchMomentException e) {
+            throw db.spansShards() ? new UsageException("in the shard of this key, " + e.getMessage()) : e;
+        }
+    }
+
+    private void print(Entry found, byte[] value, OutputFormat format) throws IOException {
+        if (format == OutputFormat.JSON) {
+            Revision revision = found.revision();
+            Place place = found.place();
+            @Nullable Object[] cells = {
+                        revision.key(),
+                        value,
+                        revision.table().toString(),
+                        revision.sequence() < 0 ? null : revision.sequence(),
+                        place == null ? null : place.height(),
+                        place == null ? null : place.blockHash().toString(),
+                        place == null ? null : place.timestamp(),
+                        revision.expiresAt() == 0 ? null : revision.expiresAt()};
+boolean named = AuthorColumns.isNamed(found);
+try (Rows rows = Rows.object(out(), named ? AuthorColumns.after(COLUMNS) : COLUMNS, base64)) {
+rows.add(named ? AuthorColumns.after(cells, found) : cells);
+            }
+            return;
+        }
+        out().write(base64 ? Base64.getEncoder().encode(value) : value);
+        if (format == OutputFormat.TABLE) {
+            out().write('\n');
+        }
+    }
+}

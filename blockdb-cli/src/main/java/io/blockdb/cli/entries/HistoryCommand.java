@@ -1,0 +1,126 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.OneShard;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.frame.TimeToLive;
+import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.db.Revision;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Place;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code history}: prints every revision of a key. */
+@Command(
+        name = "history",
+        description = "Print every revision of a key, newest first.",
+        footer = {
+            "",
+            "Deleted, expired and erased revisions are included. Exit code 1: the key was never written.",
+            "Revisions that a principal has written name it, by its id and, if you may see that, by its name.",
+            "",
+            "Examples:",
+            "  blockdb-cli history session/7 --table sessions",
+            "  blockdb-cli history session/7 --table sessions --from 2026-03-01T00:00:00Z --to 2026-04-01T00:00:00Z",
+            "  blockdb-cli history greeting --output jsonl"
+        })
+public final class HistoryCommand extends BaseCommand {
+    private static final List<Column> COLUMNS = List.of(
+            Column.bytes("key", ""),
+            Column.number("sequence_number", "SEQUENCE"),
+            Column.number("height", "HEIGHT"),
+            Column.time("timestamp", "TIME"),
+            Column.text("state", "STATE"),
+            Column.time("expires_at", ""),
+            Column.bytes("value", "VALUE"));
+
+    /** A table shows the author before the value, in the place of a column that it leaves out. */
+    private static final int SHOWN_AUTHOR = 5;
+
+    @Mixin
+    private KeyArgument key;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(
+            names = "--from",
+            paramLabel = "TIME",
+            converter = TimeArgument.class,
+            description = "Only revisions written at this time or later.")
+    private @Nullable Long from;
+
+    @Option(
+            names = "--to",
+            paramLabel = "TIME",
+            converter = TimeArgument.class,
+            description = "Only revisions written before this time.")
+    private @Nullable Long to;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        TableName name = table.toRead();
+        byte[] bytes = key.bytes();
+        boolean found = database().reading(db -> print(db, name, bytes, format));
+        return found ? ExitCode.DONE : Failure.NOT_FOUND.report(messages());
+    }
+
+    private boolean print(Database db, TableName name, byte[] bytes, OutputFormat format) throws IOException {
+        OneShard.note(db, name, messages());
+        List<Entry> revisions = Database.history(db.now(), name, bytes);
+        if (revisions.isEmpty()) {
+            UnknownTable.note(db, name, messages());
+            return false;
+        }
+        long now = TimeToLive.expiry(session().clock(), 0);
+        boolean named = format != OutputFormat.RAW && revisions.stream().anyMatch(AuthorColumns::isNamed);
+boolean shown = named && format == OutputFormat.TABLE;
+List<Column> columns = new ArrayList<>(named ? AuthorColumns.after(COLUMNS) : COLUMNS);
+if (shown) {
+columns.set(SHOWN_AUTHOR, Column.text("author", "AUTHOR"));
+}
+try (Rows rows = Rows.of(format, session(), columns)) {
+            for (Entry found : revisions) {
+                Revision revision = found.revision();
+                Place place = found.requirePlace();
+                if ((from != null && place.timestamp() < from) || (to != null && place.timestamp() >= to)) {
+                    continue;
+                }
+                boolean expired = revision.expiresAt() != 0 && revision.expiresAt() <= now;
+                String state = RevisionState.name(revision);
+                @Nullable Object[] cells = {
+                        revision.key(),
+                        revision.sequence(),
+                        place.height(),
+                        place.timestamp(),
+                        expired && revision.state() == Revision.State.PRESENT ? "expired" : state,
+                        revision.expiresAt() == 0 ? null : revision.expiresAt(),
+                        RevisionState.value(revision, format)};
+if (shown) {
+cells[SHOWN_AUTHOR] = AuthorColumns.text(found);
+}
+rows.add(named ? AuthorColumns.after(cells, found) : cells);
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,179 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.frame.Confirmation;
+import io.blockdb.cli.frame.Limits;
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.Text;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.service.At;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Deletes all keys of a versioned table with a prefix: the keys that existed when the user was shown their number.
+ *
+ * <p>Threading: one thread.
+ */
+public final class PrefixDeletion {
+    private static final int BATCH_KEYS = 1000;
+    private static final int BATCH_BYTES = Limits.BATCH_BYTES / 2;
+
+    private static final List<Column> COLUMNS =
+            List.of(Column.bytes("prefix", ""), Column.text("table", ""), Column.number("deleted", ""));
+
+    private final Session session;
+    private final TableName table;
+    private final byte[] prefix;
+    private final KeyRange range;
+    private long deleted;
+
+    /** What will be deleted: the number of keys, as of a moment. */
+    private record Plan(Cut cut, long keys) {}
+
+    public PrefixDeletion(Session session, TableName table, byte[] prefix) {
+        this.session = session;
+        this.table = table;
+        this.prefix = prefix;
+        this.range = KeyRange.prefix(prefix);
+    }
+
+    /**
+     * Counts the keys, asks for confirmation unless {@code yes} is set, and deletes them. Returns an {@link ExitCode}.
+     */
+    public int run(DatabaseSource source, boolean yes, OutputFormat format) throws IOException {
+        Plan plan = source.reading(this::plan);
+        String keys = Counts.format(plan.keys(), "key") + " of table '" + table + "'"
+                + (prefix.length == 0 ? "" : " with the prefix '" + Text.shown(prefix) + "'");
+        if (plan.keys() > 0) {
+            if (!yes
+                    && !Confirmation.ask(
+                            session, "Delete " + Text.printable(keys) + "?", "this would delete " + keys)) {
+                session.messages().line("Nothing was deleted");
+                return ExitCode.NO;
+            }
+            delete(source, plan);
+        }
+        if (format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(session.out(), COLUMNS, false)) {
+                rows.add(prefix, table.toString(), deleted);
+            }
+        } else {
+            session.out()
+                    .line(
+                            deleted == 0
+                                    ? "There was nothing to delete"
+                                    : "Successfully deleted " + Counts.format(deleted, "key"));
+        }
+        return ExitCode.DONE;
+    }
+
+    private Plan plan(Database db) throws IOException {
+        Moment now = db.now();
+        for (Moment.Table listed : now.tables(false)) {
+TableInfo info = listed.info();
+            if (info.name().equals(table) && info.policy() != TablePolicy.VERSIONED) {
+                throw new RefusedException(
+                        RefusedException.Reason.NOT_VERSIONED,
+                        List.of(),
+                        "table '" + table
+                                + "' is write-once: nothing can be deleted from it (only from a versioned table)");
+            }
+        }
+        long keys = now.count(table, range, session.cancellation()::check);
+        if (keys == 0) {
+            UnknownTable.note(db, table, session.messages());
+        }
+        return new Plan(now.cut(), keys);
+    }
+
+    private void delete(DatabaseSource source, Plan plan) throws IOException {
+        boolean done = false;
+        try (ProgressBar bar = new ProgressBar(session, "Deleting")) {
+            done = source.signing(db -> {
+                try (Entries keys = db.read(At.NOW.cut(plan.cut())).scan(Scan.of(table, range, Detail.KEY))) {
+                    List<byte[]> batch = new ArrayList<>();
+                    int bytes = 0;
+                    while (keys.next()) {
+                        batch.add(keys.key());
+                        bytes += keys.key().length;
+                        if (batch.size() == BATCH_KEYS || bytes >= BATCH_BYTES) {
+                            deleted += delete(db, batch);
+                            batch.clear();
+                            bytes = 0;
+                            bar.show(deleted, plan.keys(), Counts.format(deleted, "key"));
+                        }
+                    }
+                    deleted += delete(db, batch);
+                }
+                return true;
+            });
+        } finally {
+            if (!done && deleted > 0) {
+                session.messages()
+                        .note(Counts.format(deleted, "key") + " were deleted; run the command again to delete the"
+                                + " rest");
+            }
+        }
+    }
+
+    /**
+     * Deletes the keys that still exist and returns how many they were. Others may have deleted some in the meantime.
+     */
+    private long delete(Database db, List<byte[]> keys) throws IOException {
+        List<byte[]> left = keys;
+        while (!left.isEmpty()) {
+            WriteBatch batch = new WriteBatch();
+            left.forEach(key -> batch.delete(table, key));
+            try {
+                db.write(batch);
+                return left.size();
+            } catch (RefusedException e) {
+                if (e.reason() != RefusedException.Reason.KEY_ABSENT) {
+                    throw e;
+                }
+                List<byte[]> there = stillThere(db, left);
+                if (there.size() == left.size()) {
+                    throw e;
+                }
+                left = there;
+            }
+        }
+        return 0;
+    }
+
+    private List<byte[]> stillThere(Database db, List<byte[]> keys) throws IOException {
+        byte[] last = keys.get(keys.size() - 1);
+        KeyRange around = KeyRange.between(keys.get(0), Arrays.copyOf(last, last.length + 1));
+        Set<ByteBuffer> there = new HashSet<>();
+        try (Entries entries = db.now().scan(Scan.of(table, around, Detail.KEY))) {
+            while (entries.next()) {
+                there.add(ByteBuffer.wrap(entries.key()));
+            }
+        }
+        return keys.stream().filter(key -> there.contains(ByteBuffer.wrap(key))).toList();
+    }
+}

@@ -1,0 +1,179 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.EntryKey;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.frame.TimeToLive;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.proofs.ReceiptFile;
+import io.blockdb.db.Commit;
+import io.blockdb.db.DuplicateKeyException;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.Receipt;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code put}: stores one key. */
+@Command(
+        name = "put",
+        description = "Store a value under a key.",
+        footer = {
+            "",
+            "A key of a write-once table, such as the table default, keeps its first value. Storing the same",
+            "value again changes nothing and succeeds, so the command can be repeated; another value is refused.",
+            "For values that change, 'table create' makes versioned tables.",
+            "",
+            "Put quotes around a key or value with spaces, and -- before one that begins with -. The value \"\"",
+            "is empty. The value - is read from standard input, even after a --.",
+            "",
+            "Examples:",
+            "  blockdb-cli put greeting \"hello world\"",
+            "  blockdb-cli put temperature -- -5",
+            "  blockdb-cli put \"first name\" \"\"",
+            "  blockdb-cli put photo --file photo.jpg",
+            "  date | blockdb-cli put started -",
+            "  blockdb-cli put YmluYXJ5 ZGF0YQ== --base64",
+            "  blockdb-cli put 00ff 68656c6c6f --key-encoding hex --value-encoding hex",
+            "  blockdb-cli put session/7 open --table sessions --ttl 30m",
+            "  blockdb-cli put limit 200 --table accounts --if-sequence 17",
+            "  blockdb-cli put contract --file contract.pdf --receipt contract.receipt"
+        })
+public final class PutCommand extends BaseCommand {
+    public static final String DONE = "Successfully stored key-value pair";
+
+    private static final String UPDATES =
+            "For values that change, make a table that keeps every version: 'table create NAME --policy versioned'";
+
+    @Mixin
+    private KeyArgument key;
+
+    @Parameters(
+            index = "1",
+            arity = "0..1",
+            paramLabel = "VALUE",
+            description = "The value, at most 4 MB; - reads it from standard input.")
+    private @Nullable String written;
+
+    @Mixin
+    private ValueArgument value;
+
+    @Option(
+            names = "--base64",
+            description = "VALUE is base64. KEY is too, if it is valid base64; otherwise it is taken as text, with a"
+                    + " note.")
+    private boolean base64;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(
+            names = "--ttl",
+            paramLabel = "TIME",
+            description = "Hide the entry after this time: seconds, or 10m, 2h, 7d. Only in versioned tables.")
+    private @Nullable String timeToLive;
+
+    @Option(
+            names = "--if-sequence",
+            paramLabel = "N",
+            description = "Store only if the newest entry of KEY has this sequence number, as 'history' shows it.")
+    private @Nullable Long ifSequence;
+
+    @Option(names = "--if-absent", description = "Store only if KEY is absent.")
+    private boolean ifAbsent;
+
+    @Option(
+            names = "--receipt",
+            paramLabel = "FILE",
+            description = "Write the receipt of the entry to this file; it proves the entry to others.")
+    private @Nullable Path receiptFile;
+
+    /** A stored entry, with its receipt or the reason why there is none. */
+    private record Stored(
+            Commit commit,
+            @Nullable Receipt receipt,
+            @Nullable IOException unproved) {}
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        TableName name = table.toWrite();
+        byte[] keyBytes = key();
+        byte[] valueBytes = value.bytes(session(), written, base64);
+        long seconds = timeToLive == null ? 0 : TimeToLive.parse(timeToLive);
+        if (ifSequence != null && ifAbsent) {
+            throw new UsageException("--if-sequence and --if-absent exclude each other");
+        }
+        ReceiptFile.check(receiptFile);
+        Stored stored;
+        try {
+            stored = database().writing(db -> {
+                long expiresAt = seconds == 0 ? 0 : db.expiryAfter(Duration.ofSeconds(seconds));
+                WriteBatch batch = new WriteBatch().put(name, keyBytes, valueBytes, expiresAt);
+                if (ifSequence != null) {
+                    batch.expect(name, keyBytes, ifSequence);
+                } else if (ifAbsent) {
+                    batch.expectAbsent(name, keyBytes);
+                }
+                return store(db, batch, name, keyBytes);
+            });
+        } catch (DuplicateKeyException e) {
+            messages().error(Failure.alreadyExists(key.written()));
+            messages().line(UPDATES);
+            return ExitCode.NO;
+        }
+        Written.print(out(), format, DONE, name, keyBytes, stored.commit());
+        if (stored.unproved() != null) {
+            throw new IOException(
+                    "the pair is stored, but there is no receipt: " + Failure.text(stored.unproved()),
+                    stored.unproved());
+        }
+        if (receiptFile != null && stored.receipt() != null) {
+            ReceiptFile.write(receiptFile, stored.receipt());
+        }
+        return ExitCode.DONE;
+    }
+
+    private Stored store(Database db, WriteBatch batch, TableName name, byte[] keyBytes) throws IOException {
+        Commit commit = db.write(batch);
+        if (receiptFile == null) {
+            return new Stored(commit, null, null);
+        }
+        try {
+            return new Stored(commit, db.receipt(new EntryKey(commit.sequence(), name, keyBytes)), null);
+        } catch (IOException e) {
+            return new Stored(commit, null, e);
+        }
+    }
+
+    private byte[] key() {
+        if (!base64 || key.exact()) {
+            return key.bytes();
+        }
+        byte[] decoded = key.canonicalBase64();
+        if (decoded == null) {
+            byte[] text = key.bytes();
+            messages()
+                    .note("KEY is not valid base64 and is taken as text; --key-encoding text or base64 makes it"
+                            + " clear");
+            return text;
+        }
+        return decoded;
+    }
+}

@@ -1,0 +1,195 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.OneShard;
+import io.blockdb.cli.frame.AtOption;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.KeyRangeOptions;
+import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Output;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.db.KeyRange;
+import io.blockdb.db.Revision;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entries;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Scan;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code scan}: prints keys and values in the order of the keys' bytes. */
+@Command(
+        name = "scan",
+        description = "Print keys and values in order.",
+        footer = {
+            "",
+            "On a terminal the output is a table of at most 1,000 rows, unless --limit says otherwise. In a pipe",
+            "or a file it is all rows as JSON lines, which 'import' can read. A table shows keys and values that",
+            "are not UTF-8 as 0x... In JSON and CSV such a row is in base64, as its field encoding says.",
+            "Spreadsheets treat values that begin with = + - @ as formulas: use 'export --for-spreadsheet' for",
+            "them.",
+            "",
+            "--keys-only and --count read no values, which is faster if the values are large.",
+            "",
+            "Examples:",
+            "  blockdb-cli scan --prefix user/",
+            "  blockdb-cli scan --from 2026-01 --to 2026-02 --output csv",
+            "  blockdb-cli scan --reverse --limit 10",
+            "  blockdb-cli scan --prefix user/ --count",
+            "  blockdb-cli scan --table sessions --at 100",
+            "  blockdb-cli scan --table sessions --at 2026-06-30T23:59:59Z"
+        })
+public final class ScanCommand extends BaseCommand {
+    private static final long TERMINAL_LIMIT = 1000;
+
+    static final List<Column> COLUMNS = List.of(
+            Column.bytes("key", "KEY"),
+            Column.bytes("value", "VALUE"),
+            Column.text("table", ""),
+            Column.number("sequence_number", ""),
+            Column.text("state", ""));
+
+    static final List<Column> KEYS =
+            List.of(Column.bytes("key", "KEY"), Column.text("table", ""), Column.number("sequence_number", ""));
+
+    private static final List<Column> COUNT = List.of(Column.text("table", ""), Column.number("count", ""));
+
+    @Mixin
+    private KeyRangeOptions keys;
+
+    @Option(names = "--limit", paramLabel = "N", description = "Print at most N rows; 0: all.")
+    private @Nullable Long limit;
+
+    @Option(names = "--reverse", description = "From the last key to the first.")
+    private boolean reverse;
+
+    @Option(names = "--keys-only", description = "Leave the values out.")
+    private boolean keysOnly;
+
+    @Option(names = "--count", description = "Print only how many keys there are.")
+    private boolean count;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(
+            names = "--at",
+            paramLabel = "HEIGHT",
+            converter = AtOption.Text.class,
+            description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
+    private @Nullable AtOption at;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    /** {@code --count} prints a plain number, which scripts can use directly. */
+    @Override
+    protected OutputFormat usualFormat() {
+        return count ? OutputFormat.TABLE : super.usualFormat();
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        boolean terminal = session().streams().outIsTerminal();
+        OutputFormat format = format();
+        TableName name = table.toRead();
+        KeyRange range = keys.range();
+        if (limit != null && limit < 0) {
+            throw new UsageException("--limit must not be negative");
+        }
+        if (count) {
+            if (limit != null || reverse || keysOnly) {
+                throw new UsageException("--count counts every key: it takes no --limit, --reverse or --keys-only");
+            }
+            return count(name, range, format);
+        }
+        long most = limit == null ? (terminal ? TERMINAL_LIMIT : 0) : limit;
+        return database().reading(db -> {
+            boolean none = scan(db, name, range, format, most == 0 ? Long.MAX_VALUE : most);
+            if (none) {
+                UnknownTable.note(db, name, messages());
+            }
+            return ExitCode.DONE;
+        });
+    }
+
+    private int count(TableName name, KeyRange range, OutputFormat format) throws IOException {
+        long keys = database().reading(db -> {
+            OneShard.note(db, name, messages());
+            long found = AtOption.of(db, at).count(name, range, session().cancellation()::check);
+            if (found == 0) {
+                UnknownTable.note(db, name, messages());
+            }
+            return found;
+        });
+        printCount(out(), session(), format, name, keys);
+        return ExitCode.DONE;
+    }
+
+    static void printCount(Output out, Session session, OutputFormat format, TableName name, long keys)
+            throws IOException {
+        if (format == OutputFormat.TABLE || format == OutputFormat.RAW) {
+            out.line(Long.toString(keys));
+            return;
+        }
+        try (Rows rows =
+                format == OutputFormat.CSV ? Rows.of(format, session, COUNT) : Rows.object(out, COUNT, false)) {
+            rows.add(name.toString(), keys);
+        }
+    }
+
+    /** Writes the rows. Returns true if there were none. */
+    private boolean scan(Database db, TableName name, KeyRange range, OutputFormat format, long most)
+            throws IOException {
+        OneShard.note(db, name, messages());
+        Moment moment = AtOption.of(db, at);
+        Scan scan = new Scan(name, range, keysOnly ? Detail.KEY : Detail.VALUE, reverse, false, Scan.MANY);
+        long written = 0;
+        boolean more;
+        try (Entries entries = moment.scan(scan);
+                Rows rows = Rows.of(format, session(), keysOnly ? KEYS : COLUMNS)) {
+            more = entries.next();
+            while (more && written < most) {
+                if (keysOnly) {
+                    rows.add(entries.key(), name.toString(), written(entries.sequence()));
+                } else {
+                    row(rows, name, entries.entry().revision(), format);
+                }
+                written++;
+                more = entries.next();
+            }
+        }
+        if (more && limit == null) {
+            out().flush();
+            messages().note("there are more rows; --limit 0 shows all of them");
+        }
+        return written == 0;
+    }
+
+    static void row(Rows rows, TableName name, Revision revision, OutputFormat format) throws IOException {
+        rows.add(
+                revision.key(),
+                RevisionState.value(revision, format),
+                name.toString(),
+                written(revision.sequence()),
+                RevisionState.name(revision));
+    }
+
+    /** The sequence, or null if the entry is one of the open transaction. */
+    private static @Nullable Long written(long sequence) {
+        return sequence < 0 ? null : sequence;
+    }
+}

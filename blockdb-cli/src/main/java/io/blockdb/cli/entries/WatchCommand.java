@@ -1,0 +1,198 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Encoding;
+import io.blockdb.cli.frame.Limits;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.FixedRows;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.remote.Watching;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.Request;
+import io.blockdb.db.Revision;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code watch}: prints entries as they are written. */
+@Command(
+        name = "watch",
+        description = "Print entries as they are written to a server, until Ctrl-C.",
+        footer = {
+            "",
+            "Without KEY or --prefix the whole table is watched. --from starts with earlier entries. If the",
+            "connection breaks, the command reconnects, and no entry is lost or repeated. Each entry is written",
+            "at once; in a pipe or a file it is a line of JSON.",
+            "With shards each entry names its ledger, and --from other than 0 needs KEY or --ledger.",
+            "",
+            "Examples:",
+            "  blockdb-cli --url http://127.0.0.1:8080 watch invoice-17 --values",
+            "  blockdb-cli --url http://127.0.0.1:8080 watch --prefix user/ --table accounts",
+            "  blockdb-cli --url http://127.0.0.1:8080 watch --all-tables --from 0 >> log.jsonl",
+            "  blockdb-cli --url http://127.0.0.1:8080 watch deploy/go --count 1 && ./deploy"
+        })
+public final class WatchCommand extends BaseCommand {
+    private static final String ALL_TABLES = "*";
+
+    @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "Only entries of this key.")
+    private @Nullable String key;
+
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys that begin with this.")
+    private @Nullable String prefix;
+
+    @Option(
+            names = "--key-encoding",
+            paramLabel = "ENCODING",
+            description = "How KEY and --prefix are written: text (default), base64 or hex.")
+    private @Nullable Encoding encoding;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(names = "--all-tables", description = "Watch all tables except the system tables.")
+    private boolean allTables;
+
+    @Option(
+            names = "--from",
+            paramLabel = "SEQUENCE",
+            description = "Begin with the entry of this sequence number; default: the next one written.")
+    private @Nullable Long from;
+
+    @Option(names = "--ledger", paramLabel = "ID", description = "Only this ledger of a cluster with shards.")
+    private @Nullable String ledger;
+
+    @Option(names = "--values", description = "Print values too.")
+    private boolean values;
+
+    @Option(names = "--count", paramLabel = "N", description = "End after N entries.")
+    private @Nullable Long count;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        Function<@Nullable String, Request> asked = asked();
+        try (Watching watching = RemoteSource.required(root(), "watch")
+                        .watch(asked, session().cancellation()::pause);
+                Printer printer = new Printer(format)) {
+            for (long told = 0; count == null || told < count; told++) {
+                printer.print(watching.next(messages()::note));
+            }
+        }
+        return ExitCode.DONE;
+    }
+
+    /** The first entry decides whether there is a column for the ledger. */
+    private final class Printer implements AutoCloseable {
+        private final OutputFormat format;
+        private @Nullable Rows rows;
+        private boolean ledgers;
+
+        Printer(OutputFormat format) {
+            this.format = format;
+        }
+
+        void print(EntryCalls.Watched entry) throws IOException {
+            if (rows == null) {
+                ledgers = !entry.entry().ledger().isEmpty();
+                rows = rows(format, ledgers);
+            }
+            rows.add(cells(entry, ledgers));
+            out().flush();
+        }
+
+        /** CSV has its first line also without entries. */
+        @Override
+        public void close() throws IOException {
+            (rows == null ? rows(format, false) : rows).close();
+        }
+    }
+
+    private Function<@Nullable String, Request> asked() {
+        if (key != null && prefix != null) {
+            throw new UsageException("KEY and --prefix exclude each other");
+        }
+        if (from != null && from < 0) {
+            throw new UsageException("--from must not be negative");
+        }
+        if (count != null && count < 1) {
+            throw new UsageException("--count must be at least 1");
+        }
+        TableName name = table.toRead();
+        if (allTables && (key != null || prefix != null || table.given())) {
+            throw new UsageException("--all-tables cannot be combined with --table, KEY or --prefix");
+        }
+        if (!allTables && name.toString().equals(ALL_TABLES)) {
+            throw new UsageException(
+                    "a table called * cannot be watched alone, because * means all tables; see --all-tables");
+        }
+        Encoding written = encoding == null ? Encoding.TEXT : encoding;
+        byte[] one = key == null ? null : Limits.key(written.decode("KEY", key));
+byte[] begin = prefix == null ? null : written.decode("--prefix", prefix);
+String watched = allTables ? ALL_TABLES : name.toString();
+return lastId -> EntryCalls.watch(watched, one, begin, ledger, from, values, lastId);
+    }
+
+    /** Rows that are written as soon as they are added. */
+    private Rows rows(OutputFormat format, boolean ledgers) {
+        List<Column> columns = new ArrayList<>();
+        columns.add(Column.number("sequence_number", "SEQUENCE"));
+        columns.add(Column.time("timestamp", "TIME"));
+        columns.add(Column.text("kind", "KIND"));
+        columns.add(Column.text("table", allTables ? "TABLE" : ""));
+        columns.add(Column.bytes("key", "KEY"));
+        columns.add(Column.number("height", ""));
+        columns.add(Column.time("expires_at", ""));
+        columns.add(Column.text("author", ""));
+        if (values) {
+            columns.add(Column.bytes("value", "VALUE"));
+        }
+        if (ledgers) {
+            columns.add(Column.text("ledger_id", "LEDGER"));
+        }
+        switch (format) {
+            case TABLE:
+                return new FixedRows(out(), columns);
+            case JSON:
+                return Rows.of(OutputFormat.JSONL, session(), columns);
+            default:
+                return Rows.of(format, session(), columns);
+        }
+    }
+
+    private @Nullable Object[] cells(EntryCalls.Watched entry, boolean ledgers) {
+        Revision revision = entry.entry().revision();
+        List<@Nullable Object> cells = new ArrayList<>();
+        cells.add(revision.sequence());
+        cells.add(entry.timestamp());
+        cells.add(revision.state() == Revision.State.DELETED ? "delete" : "put");
+        cells.add(revision.table().toString());
+        cells.add(revision.key());
+        cells.add(entry.height());
+        cells.add(revision.expiresAt() == 0 ? null : revision.expiresAt());
+        cells.add(entry.author().isEmpty() ? null : entry.author());
+        if (values) {
+            cells.add(revision.value());
+        }
+        if (ledgers) {
+            cells.add(entry.entry().ledger());
+        }
+        return cells.toArray();
+    }
+}

@@ -1,0 +1,72 @@
+package io.blockdb.cli.frame;
+
+import io.blockdb.base.TimeText;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.service.At;
+import io.blockdb.service.Cut;
+import io.blockdb.service.Moment;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/**
+ * The value of {@code --at}: the height of a block, a time, or a cut of shards.
+ *
+ * @param moment the height, or microseconds since the Unix epoch
+ * @param cut a cut of several shards. If it is not null, it replaces the height
+ */
+public record AtOption(boolean isTime, long moment, @Nullable Cut cut) {
+    /** Reads the value. */
+    public static final class Text implements ITypeConverter<AtOption> {
+        @Override
+        public AtOption convert(String text) {
+            if (text.matches("[0-9]{1,16}(\\.[0-9]{1,16}){1,63}")) {
+                return new AtOption(false, 0, Cut.parse(text, text.split("\\.", -1).length));
+            }
+            boolean isTime = text.indexOf('-', 1) > 0;
+            try {
+                return new AtOption(isTime, isTime ? TimeText.parse(text) : Long.parseLong(text), null);
+            } catch (NumberFormatException e) {
+                throw new TypeConversionException(
+                        "'" + text + "' is neither the height of a block nor a time such as 2026-06-30T23:59:59Z");
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(e.getMessage());
+            }
+        }
+    }
+
+    /**
+     * The database as it was then, or as it is now if {@code at} is null.
+     *
+     * @throws UsageException if there is no such block, or the time is before the first one or in the future
+     */
+    public static Moment of(Database db, @Nullable AtOption at) throws IOException {
+        if (at == null) {
+            return db.now();
+        }
+        if (at.cut != null && !db.spansShards()) {
+            throw new UsageException("--at: '" + at.cut + "' is a cut of several shards, but this is one ledger; give a height");
+        }
+        if (at.isTime || at.cut != null) {
+            try {
+                return db.read(at.cut != null ? At.NOW.cut(at.cut) : At.NOW.time(at.moment));
+            } catch (IllegalArgumentException e) {
+                throw new UsageException("--at: " + e.getMessage());
+            }
+        }
+        long height = at.moment;
+        // With shards, a height belongs to the ledger of a key, which may be the longest.
+        long newest = Collections.max(db.now().cut().heights());
+        if (height > newest) {
+            db.requireWhole();
+        }
+        if (height < 0 || height > newest) {
+            throw new UsageException("--at " + height + ": there is no such block, the newest is " + newest);
+        }
+        return db.read(At.NOW.cut(new Cut(List.of(height))));
+    }
+}

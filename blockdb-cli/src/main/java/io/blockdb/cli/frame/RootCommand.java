@@ -1,0 +1,234 @@
+package io.blockdb.cli.frame;
+
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.OneShotSource;
+import io.blockdb.cli.output.Colour;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.PathText;
+import io.blockdb.cli.output.Streams;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.db.Options;
+import io.blockdb.io.UserPath;
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+import picocli.CommandLine.Spec;
+
+/**
+ * The program with its global options, which may come before or after a command's name. Without a command it prints the
+ * help.
+ */
+@Command(
+        name = "blockdb-cli",
+        synopsisHeading = "Usage: ",
+        customSynopsis = "blockdb-cli [-d DIR | --url URL] COMMAND [ARGUMENT...]",
+        header = "An append-only database that can prove what it says.%n",
+        versionProvider = Version.class,
+        optionListHeading = "%nOptions, before or after the command:%n",
+        footer = {
+            "",
+            "Examples:",
+            "  blockdb-cli put greeting \"hello world\"",
+            "  blockdb-cli get greeting",
+            "  blockdb-cli -d /var/lib/blockdb scan --prefix user/ --output jsonl",
+            "  blockdb-cli --url http://127.0.0.1:8080 get greeting",
+            "  blockdb-cli verify",
+            "  blockdb-cli help put",
+            "",
+            "Results go to standard output, everything else to standard error. Keys and values are text unless an",
+            "option says otherwise. Put -- before an argument that begins with -, as in: put -- -k -v",
+            "",
+            "BLOCKDB_OUTPUT sets the output format of all commands that support it. An option overrides its",
+            "variable. With NO_COLOR or TERM=dumb, colors are off unless --color always is given."
+        })
+public final class RootCommand implements Callable<Integer> {
+    private static final String DEFAULT_DIRECTORY = "./blockdb_data";
+
+    private final Session session;
+
+    @Spec
+    private CommandSpec spec;
+
+    @Option(
+            names = {"-d", "--data-dir"},
+            paramLabel = "DIR",
+            scope = ScopeType.INHERIT,
+            converter = PathText.OfDirectory.class,
+            preprocessor = Attached.Directory.class,
+            description = "The database directory; default: $BLOCKDB_DATA_DIR, else " + DEFAULT_DIRECTORY + ".")
+    private @Nullable Path dataDirectory;
+
+    @Option(
+            names = "--color",
+            paramLabel = "WHEN",
+            scope = ScopeType.INHERIT,
+            description = "auto (on a terminal), always or never; default: $BLOCKDB_COLOR, else auto.")
+    private @Nullable Colour colour;
+
+    @Option(names = "--debug", scope = ScopeType.INHERIT, description = "Show the stack trace of an error.")
+    private boolean debug;
+
+    @Mixin
+    private EngineSettings settings;
+
+    private final ServerSettings server = new ServerSettings();
+
+    public RootCommand(Session session) {
+        this.session = session;
+    }
+
+    @Override
+    public Integer call() {
+        spec.commandLine().usage(spec.commandLine().getOut());
+        return ExitCode.DONE;
+    }
+
+    public Session session() {
+        return session;
+    }
+
+    public boolean debug() {
+        return debug;
+    }
+
+    /** {@code --color}, or null if it is not given. */
+    @Nullable
+    public Colour colour() {
+        return colour;
+    }
+
+    /**
+     * The settings of the connection to a server. They are parsed only if an argument or a variable concerns a server.
+     */
+    public ServerSettings serverSettings() {
+        return server;
+    }
+
+    /**
+     * The address of the server, or null if the command works on a directory.
+     *
+     * @throws UsageException if both are given
+     */
+    @Nullable
+    public String url() {
+        String given = server.url();
+        if (given != null && dataDirectory != null) {
+            throw new UsageException("--url and --data-dir name two databases: give one of them");
+        }
+        String variable = session.streams().variable(ServerSettings.URL_VARIABLE);
+        if (given != null || dataDirectory != null || variable.isEmpty()) {
+            return given;
+        }
+        if (!session.streams().variable("BLOCKDB_DATA_DIR").isEmpty()) {
+            throw new UsageException(
+                    "BLOCKDB_URL and BLOCKDB_DATA_DIR name two databases: unset one of them, or use --url or"
+                            + " --data-dir");
+        }
+        return variable;
+    }
+
+    /** Whether the command's database is on a server. */
+    public boolean remote() {
+        DatabaseSource shared = session.shared();
+        return shared == null ? url() != null : shared.directory() == null;
+    }
+
+    /**
+     * Checks that the command works on a directory, for actions that are not possible through a server.
+     *
+     * @param what needs it, such as an option
+     * @param instead what to do if there is only a server
+     * @throws UsageException if a server was named
+     */
+    public void requireDirectory(String what, String instead) {
+        if (remote()) {
+            throw new UsageException(what + " needs the database's own directory, not a server: " + instead);
+        }
+    }
+
+    /**
+     * The directory of the database.
+     *
+     * @throws UsageException if no directory can have such a name
+     */
+    public Path directory() {
+        Path directory = dataDirectory;
+        DatabaseSource shared = session.shared();
+        if (directory == null && shared != null) {
+            directory = shared.directory();
+        }
+        if (directory == null) {
+            String variable = session.streams().variable("BLOCKDB_DATA_DIR");
+            try {
+                directory = UserPath.of(variable.isEmpty() ? DEFAULT_DIRECTORY : variable);
+            } catch (InvalidPathException e) {
+                throw new UsageException("BLOCKDB_DATA_DIR: " + e.getMessage());
+            }
+        }
+        if (directory.toString().isEmpty()) {
+            throw new UsageException("--data-dir is empty");
+        }
+        return directory;
+    }
+
+    /** All settings of the command line, each with the origin of its value. */
+    public List<Setting> list() {
+        Streams streams = session.streams();
+        List<Setting> list = new ArrayList<>();
+        list.add(Setting.of(
+                streams,
+                "data-dir",
+                dataDirectory == null && session.shared() == null
+                        ? null
+                        : directory().toString(),
+                DEFAULT_DIRECTORY));
+        list.addAll(server.list(streams));
+        list.add(Setting.of(streams, "output", null, "by command"));
+        list.add(Setting.of(streams, "color", colour == null ? null : colour.toString(), "auto"));
+        list.addAll(settings.list(streams));
+        return list;
+    }
+
+    /** The engine's options, from the command line and the environment. */
+    public Options options() {
+        return settings.options(session.streams());
+    }
+
+    /**
+     * Returns the source of the command's database.
+     *
+     * @throws UsageException if the command names another database or another setting than the session's
+     */
+    DatabaseSource database() throws IOException {
+        DatabaseSource shared = session.shared();
+        if (shared == null) {
+            String url = url();
+            return url == null ? new OneShotSource(directory(), options(), session.messages()) : server(url);
+        }
+        if (dataDirectory != null || settings.given() || server.given()) {
+            throw new UsageException(
+                    "the session has a database open: leave the session to use another directory or" + " setting");
+        }
+        return shared;
+    }
+
+    /**
+     * Returns the server at an address. The return type is the interface, because picocli loads all classes that the
+     * methods of a command name.
+     */
+    public DatabaseSource server(String url) throws IOException {
+        if (settings.given()) {
+            throw new UsageException("the server has its own settings of the engine: leave them out with --url");
+        }
+        return new RemoteSource(server.connect(url, session));
+    }
+}

@@ -1,0 +1,19 @@
+package io.blockdb.cli.output;
+
+/** Where a command prints, and how its user stops it. */
+public interface Console {
+    /** The streams and the environment of the process. */
+    Streams streams();
+
+    /** Takes results. */
+    Output out();
+
+    /** Takes everything else. */
+    Messages messages();
+
+    /** Whether output has colors. */
+    Style style();
+
+    /** Tells whether the user has pressed Ctrl-C. */
+    Cancellation cancellation();
+}

@@ -1,0 +1,78 @@
+package io.blockdb.cli.proofs;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.ServedShards;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.remote.RemoteDatabase;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The option that chooses one ledger of a cluster with shards. */
+public final class LedgerOption {
+    @Option(
+            names = "--ledger",
+            paramLabel = "ID",
+            description = "With shards: the id of the ledger, as in its verifier keys.")
+    private @Nullable String written;
+
+    /** The named ledger, or else all of them. */
+    public List<DatabaseSource> all(DatabaseSource source) throws IOException {
+        ServedShards shards = toChooseFrom(source);
+        return shards == null
+                ? List.of(named(source))
+                : IntStream.range(0, shards.layout().count())
+                        .mapToObj(shards::shard)
+                        .toList();
+    }
+
+    /** The named ledger, or else the one that holds a key. */
+    public DatabaseSource ofKey(DatabaseSource source, TableName table, byte[] key) throws IOException {
+        ServedShards shards = toChooseFrom(source);
+        return shards == null ? named(source) : shards.shard(shards.shardOf(table, key));
+    }
+
+    /**
+     * The named ledger, or else the only one.
+     *
+     * @throws UsageException if there are several and none is named
+     */
+    public DatabaseSource one(DatabaseSource source) throws IOException {
+        ServedShards shards = toChooseFrom(source);
+        if (shards != null) {
+            throw new UsageException("this cluster has a ledger for each shard: give --ledger with one of "
+                    + shards.layout().ledgers());
+        }
+        return named(source);
+    }
+
+    private @Nullable ServedShards toChooseFrom(DatabaseSource source) throws IOException {
+        return written == null ? ServedShards.of(source) : null;
+    }
+
+    /** Needs no signature, so that it also works for a ledger that has lost its key. */
+    private DatabaseSource named(DatabaseSource source) throws IOException {
+        if (written == null) {
+            return source;
+        }
+        LedgerId wanted;
+        try {
+            wanted = LedgerId.parse(written);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException("--ledger: " + e.getMessage());
+        }
+        RemoteDatabase server = ServedShards.serverOf(source);
+        DatabaseSource ledger = server == null ? source : new RemoteSource(server.ledger(wanted, false));
+        if (ledger.reading(Database::keys).stream()
+                .noneMatch(key -> key.key().origin().ledgerId().equals(wanted))) {
+            throw new UsageException("--ledger: this database is not ledger " + wanted + "; 'key' shows which it is");
+        }
+        return ledger;
+    }
+}

@@ -1,0 +1,25 @@
+package io.blockdb.cli.tables;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.UsageException;
+import java.io.IOException;
+import picocli.CommandLine.Command;
+
+/** {@code index}: the commands about indexes. */
+@Command(
+        name = "index",
+        description = "Create, list and delete indexes, which make 'find' fast.",
+        subcommands = {IndexCreateCommand.class, IndexListCommand.class, IndexDeleteCommand.class},
+        synopsisSubcommandLabel = "create|list|delete",
+        footer = {
+            "",
+            "Examples:",
+            "  blockdb-cli index create invoices by_customer --field customer.id --field date:desc",
+            "  blockdb-cli index list"
+        })
+public final class IndexCommand extends BaseCommand {
+    @Override
+    public Integer call() throws IOException {
+        throw new UsageException("index needs one of create, list, delete; see 'blockdb-cli index --help'");
+    }
+}

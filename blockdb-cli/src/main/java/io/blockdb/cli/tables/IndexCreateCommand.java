@@ -1,0 +1,71 @@
+package io.blockdb.cli.tables;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.cli.output.Text;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code index create}: declares an index, and builds it. */
+@Command(
+        name = "create",
+        description = "Create an index of one or more fields.",
+        footer = {
+            "",
+            "'find' uses an index if its conditions, or its order, need the first field. Put fields that are",
+            "compared with = first, then the field of the order, with :desc if the greatest value comes first.",
+            "An index is built from the ledger. Searches and writes go on meanwhile. A server",
+            "builds it in the background; 'index list' shows how far it is.",
+            "",
+            "Examples:",
+            "  blockdb-cli index create invoices by_customer --field customer.id --field date:desc",
+            "  blockdb-cli index create invoices by_total --field total:number",
+            "  blockdb-cli index create users by_email --field email --unique"
+        })
+final class IndexCreateCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = TableOption.LABEL, description = "The table.")
+    private String table;
+
+    @Parameters(index = "1", paramLabel = "NAME", description = "The index: 1 to 64 letters, digits, - and _.")
+    private String name;
+
+    @Option(names = "--field", paramLabel = "FIELD", required = true, description = "A field; give up to 8.")
+    private List<String> fields = new ArrayList<>();
+
+    @Option(
+            names = "--unique",
+            description = "Refuse a write if another key has the same values in these fields. Only for a new table.")
+    private boolean unique;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        TableName of = TableOption.parseWritable(table);
+        Commit commit = database().writing(db -> {
+Commit declared = db.define(new Operation.CreateIndex(of, name, String.join(", ", fields), unique));
+try (ProgressBar bar = new ProgressBar(session(), "Indexing")) {
+db.buildIndexes((done, total) -> bar.showWithTimeLeft(done, total, Counts.format(done, "entry")));
+}
+return declared;
+        });
+        String sentence = commit.existing() ? "Index %s already exists" : "Successfully created index %s";
+        TableChange.print(out(), format, sentence.formatted(Text.printable(name)), table, commit);
+        return ExitCode.DONE;
+    }
+}

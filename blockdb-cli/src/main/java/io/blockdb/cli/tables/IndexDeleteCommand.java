@@ -1,0 +1,42 @@
+package io.blockdb.cli.tables;
+
+import io.blockdb.base.TableName;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Text;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code index delete}: deletes an index. */
+@Command(
+        name = "delete",
+        description = "Delete an index. The entries of the table stay.",
+        footer = {"", "Example:", "  blockdb-cli index delete invoices by_customer"})
+final class IndexDeleteCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = TableOption.LABEL, description = "The table.")
+    private String table;
+
+    @Parameters(index = "1", paramLabel = "NAME", description = "The index.")
+    private String name;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        TableName of = TableOption.parseWritable(table);
+        Commit commit = database().writing(db -> db.define(new Operation.DeleteIndex(of, name)));
+        TableChange.print(
+                out(), format, "Successfully deleted index %s".formatted(Text.printable(name)), table, commit);
+        return ExitCode.DONE;
+    }
+}

@@ -1,0 +1,61 @@
+package io.blockdb.cli.tables;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.db.IndexInfo;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** {@code index list}: lists the indexes. */
+@Command(
+        name = "list",
+        description = "List the indexes, and how far they are built.",
+        footer = {
+            "",
+            "INDEXED counts the entries of the whole ledger that the index has considered, of ENTRIES. A search",
+            "adds what is missing, unless that is much.",
+            "",
+            "Example:",
+            "  blockdb-cli index list"
+        })
+final class IndexListCommand extends BaseCommand {
+    private static final List<Column> COLUMNS = List.of(
+            Column.text("table", "TABLE"),
+            Column.text("name", "NAME"),
+            Column.text("fields", "FIELDS"),
+            Column.flag("unique", "UNIQUE"),
+            Column.number("indexed", "INDEXED"),
+            Column.number("entries", "ENTRIES"),
+            Column.number("bytes", "BYTES"),
+            Column.number("sequence_number", ""));
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        return database().reading(db -> {
+            try (Rows rows = Rows.of(format, session(), COLUMNS)) {
+                for (IndexInfo index : db.indexes()) {
+                    rows.add(
+                            index.table().toString(),
+                            index.name(),
+                            index.fields(),
+                            index.unique(),
+                            index.indexed(),
+                            index.entries(),
+                            index.bytes(),
+                            index.sequence());
+                }
+            }
+            return ExitCode.DONE;
+        });
+    }
+}

@@ -2,22 +2,21 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.Attached;
-import io.blockdb.cli.BaseCommand;
-import io.blockdb.cli.ExitCode;
-import io.blockdb.cli.Limits;
-import io.blockdb.cli.RemoteSource;
-import io.blockdb.cli.TableOption;
-import io.blockdb.cli.UsageException;
-import io.blockdb.cli.data.Encoding;
 import io.blockdb.cli.database.Verification;
+import io.blockdb.cli.frame.Attached;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Encoding;
+import io.blockdb.cli.frame.Limits;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.TimeTaken;
-import io.blockdb.cli.remote.VerifyCall;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyProgress;
@@ -291,7 +290,7 @@ public final class VerifyCommand extends BaseCommand {
     private Verification verifyAll(VerifyScope scope) throws IOException {
         if (database() instanceof RemoteSource) {
             try {
-                return VerifyCall.ask(RemoteSource.required(root(), "verify"), scope);
+                return RemoteSource.required(root(), "verify").verify(scope);
             } catch (IllegalArgumentException e) {
                 throw new UsageException("--from: " + e.getMessage());
             }

@@ -36,7 +36,8 @@ final class Writes {
     Function<Errand, CompletableFuture<Commit>> of(Batch batch) {
         List<Write> writes = batch.writes();
         Call<Commit> call = Writer.call(writes).in(ledger).map(Answers::commit);
-        return errand -> writer.send(errand, call, writes, batch.idempotencyKey()).thenCompose(this::checked);
+        return errand ->
+                writer.send(errand, call, writes, batch.idempotencyKey()).thenCompose(this::checked);
     }
 
     /** The write is done, so it does not fail because a further question about its ledger gets no answer. */

@@ -9,6 +9,7 @@ import io.blockdb.raft.calls.Blocking;
 import io.blockdb.raft.calls.Channels;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -218,7 +219,7 @@ final class Agreement {
     /** @throws IOException if the member does not answer */
     private Verdict judge(RaftPeer peer, AppliedPoint own) throws IOException {
         try {
-            State state = Blocking.await(MemberService.state(channels.to(peer), own.blocks(), ANSWER_MILLIS));
+            State state = Task.await(MemberService.state(channels.to(peer), own.blocks(), ANSWER_MILLIS));
             return judge(peer, own.blocks(), state.lastHash());
         } catch (IOException notThere) {
             MemberInfo info = roster.ask(peer);

@@ -6,12 +6,12 @@ import io.blockdb.db.Engine;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.raft.MemberService.BlockSink;
-import io.blockdb.raft.calls.Blocking;
 import io.blockdb.raft.calls.Channels;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.ReadAhead;
 import io.blockdb.raft.calls.Rpc;
 import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.service.Task;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,7 +78,7 @@ final class CatchUp {
                     + member.nodeId() + " holds " + member.ledgerId() + ". " + START_EMPTY);
         }
         long blocks = Math.min(head.blocks(), member.blocks());
-        Hash other = Blocking.await(MemberService.state(channels.to(member.raftAddress()), blocks, ANSWER_MILLIS))
+        Hash other = Task.await(MemberService.state(channels.to(member.raftAddress()), blocks, ANSWER_MILLIS))
                 .lastHash();
         if (!other.equals(engine.pointAt(blocks).lastHash())) {
             throw new MemberRefusedException(

@@ -15,6 +15,7 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.calls.Blocking;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
@@ -132,7 +133,7 @@ final class Coordinator {
         Map<Integer, Exception> failures = new LinkedHashMap<>();
         for (int i = 0; i < shards.size(); i++) {
             try {
-                parts.put(shards.get(i), Blocking.await(answers.get(i)));
+                parts.put(shards.get(i), Task.await(answers.get(i)));
             } catch (IOException | RuntimeException e) {
                 failures.put(shards.get(i), e);
             }

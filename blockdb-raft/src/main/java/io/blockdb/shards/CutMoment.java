@@ -54,7 +54,11 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
             return new Entry(revision, ledger, Place.of(block), null);
         }
         Source.Origin origin = reads.origin(revision.table(), revision.key(), revision.sequence());
-        return new Entry(revision, ledger, Place.of(origin.block()), detail.has(Detail.AUTHOR) ? Entry.Author.of(origin.author(), first) : null);
+        return new Entry(
+                revision,
+                ledger,
+                Place.of(origin.block()),
+                detail.has(Detail.AUTHOR) ? Entry.Author.of(origin.author(), first) : null);
     }
 
     private Entry entry(TableName table, Row row, @Nullable BlockInfo block, Detail detail) throws IOException {
@@ -133,7 +137,10 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
         Searches.Result found = reads.search(query, cut, goingOn);
         List<Matches.Hit> hits = found.hits().stream()
                 .map(hit -> new Matches.Hit(
-                        hit.row().key(), hit.row().sequence(), hit.position(), () -> entry(table, hit.row(), null, detail)))
+                        hit.row().key(),
+                        hit.row().sequence(),
+                        hit.position(),
+                        () -> entry(table, hit.row(), null, detail)))
                 .toList();
         return new Matches(hits, found.next(), found.count(), found.examined(), found.index());
     }

@@ -14,7 +14,7 @@ import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.CommitRecord;
-import io.blockdb.raft.calls.Blocking;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -68,7 +68,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
             return;
         }
         try {
-            Blocking.await(database.shard().endWithNext(step, END_PATIENCE));
+            Task.await(database.shard().endWithNext(step, END_PATIENCE));
         } catch (LockedException blockIsFull) {
             write(Share.of(step));
         }
@@ -163,7 +163,7 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     void awaitCurrent() throws IOException {
-        Blocking.await(current.get());
+        Task.await(current.get());
     }
 
     @Override

@@ -173,7 +173,9 @@ record LocalSource(LocalParticipant replica) implements Source {
 
     private static Row row(Cursor cursor, boolean keyOnly) throws IOException {
         try {
-            return keyOnly ? new Row(cursor.key(), cursor.sequence(), null, 0, cursor.expiresAt(), -1) : Row.of(cursor.revision());
+            return keyOnly
+                    ? new Row(cursor.key(), cursor.sequence(), null, 0, cursor.expiresAt(), -1)
+                    : Row.of(cursor.revision());
         } catch (LargeValueException e) {
             return new Row(cursor.key(), cursor.sequence(), null, e.length, 0, -1);
         }

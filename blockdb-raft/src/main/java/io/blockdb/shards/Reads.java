@@ -247,10 +247,12 @@ public final class Reads {
             return present;
         }
         Listing one = new Listing(table, KeyRange.between(key, Arrays.copyOf(key, key.length + 1)), false, false, true);
-        List<Row> rows = router.read(router.layout().shardOf(table, key), source -> source.list(one, 1, cut)).rows();
+        List<Row> rows = router.read(router.layout().shardOf(table, key), source -> source.list(one, 1, cut))
+                .rows();
         return rows.isEmpty() || revision(table, rows.get(0)).expiresAt() <= micros
                 ? null
-                : new Found(rows.get(0), origin(table, key, rows.get(0).sequence()).block());
+                : new Found(
+                        rows.get(0), origin(table, key, rows.get(0).sequence()).block());
     }
 
     /**

@@ -4,6 +4,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.ShardService.Call;
 import io.blockdb.raft.calls.Blocking;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +36,7 @@ interface Router {
     default <R> List<R> each(List<Integer> shards, Call<Integer, R> call) throws IOException {
         List<R> results = new ArrayList<>();
         for (CompletableFuture<R> result : start(shards, call)) {
-            results.add(Blocking.await(result));
+            results.add(Task.await(result));
         }
         return results;
     }

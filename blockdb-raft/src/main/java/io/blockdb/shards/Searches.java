@@ -56,7 +56,11 @@ public final class Searches {
                     byte[] start = ordered || after == null
                             ? after
                             : shard == first ? Arrays.copyOfRange(after, 1, after.length) : null;
-                    Result result = router.read(shard, source -> source instanceof LocalSource here ? here.search(question, start, cut, goingOn) : source.search(question, start, cut));
+                    Result result = router.read(
+                            shard,
+                            source -> source instanceof LocalSource here
+                                    ? here.search(question, start, cut, goingOn)
+                                    : source.search(question, start, cut));
                     return ordered ? result : inShard(shard, result);
                 });
         return merge(results, query.limit());

@@ -46,7 +46,7 @@ public final class ShardTransaction {
     private final Function<TableName, TablePolicy> policies;
     private final String id;
     private final String author;
-    
+
     /** When it began. One that only reads hides what had expired then. */
     private final long age;
 
@@ -108,7 +108,9 @@ public final class ShardTransaction {
     private Reads.@Nullable Found read(TableName table, byte[] key) throws IOException {
         Reads.Found found = cut == null ? reads.find(table, key, null) : reads.findAsOf(table, key, cut, age);
         if (cut == null) {
-            long sequence = found == null ? ABSENT : Math.max(found.row().sequence(), found.row().erasure());
+            long sequence = found == null
+                    ? ABSENT
+                    : Math.max(found.row().sequence(), found.row().erasure());
             Condition.OfKey first = seen.putIfAbsent(
                     table.indexKey(key),
                     found == null ? new Condition.Absent(table, key) : new Condition.Unchanged(table, key, sequence));
@@ -209,7 +211,8 @@ public final class ShardTransaction {
         private Scan(TableName table, KeyRange range) throws IOException {
             this.table = table;
             this.range = range;
-            this.stored = new MergedRows(router, new Listing(table, range, false, false, cut != null), SCANNED_USUALLY, cut);
+            this.stored =
+                    new MergedRows(router, new Listing(table, range, false, false, cut != null), SCANNED_USUALLY, cut);
             this.own = new ArrayDeque<>(written.values().stream()
                     .filter(each -> each.table().equals(table) && range.contains(each.key()))
                     .toList());

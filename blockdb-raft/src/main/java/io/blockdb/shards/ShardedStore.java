@@ -67,7 +67,10 @@ public final class ShardedStore implements HostedStore {
             Shards all = shards.run();
             At.Keys keys = at.keys();
             Cut cut = at.cut();
-            if (keys != null && keys.list().size() == 1 && at.micros() == null && (cut == null || cut.heights().size() == 1)) {
+            if (keys != null
+                    && keys.list().size() == 1
+                    && at.micros() == null
+                    && (cut == null || cut.heights().size() == 1)) {
                 int shard = shardOf(keys.table(), keys.list().get(0));
                 if (isHere(shard)) {
                     return readHere(all, shard, keys, at);
@@ -87,8 +90,8 @@ public final class ShardedStore implements HostedStore {
         Replica replica = replicas.apply(shard);
         CompletableFuture<?> current = replica.awaitCurrent(at.consistency(), at.maxLagMillis());
         if (at.consistency() != Consistency.EVENTUAL) {
-            current = current.thenCompose(
-                    now -> Task.start(() -> all.awaitWritten(shard, key.table(), key.list().get(0))));
+            current = current.thenCompose(now -> Task.start(
+                    () -> all.awaitWritten(shard, key.table(), key.list().get(0))));
         }
         return current.thenCompose(now -> Task.now(() -> new LocalStore(replica).moment(at)));
     }
@@ -99,12 +102,15 @@ public final class ShardedStore implements HostedStore {
         At.Keys keys = at.keys();
         if (cut != null && cut.heights().size() != all.layout().count()) {
             throw new IllegalArgumentException(
-                    "a cut of this cluster has " + all.layout().count() + " heights, but '" + cut + "' has " + cut.heights().size());
+                    "a cut of this cluster has " + all.layout().count() + " heights, but '" + cut + "' has "
+                            + cut.heights().size());
         }
         if (micros != null) {
             return CutMoment.existing(() -> all.reads().cutAt(micros));
         }
-        return cut != null ? cut : keys == null ? all.reads().cut() : all.reads().cutOf(keys.table(), keys.list());
+        return cut != null
+                ? cut
+                : keys == null ? all.reads().cut() : all.reads().cutOf(keys.table(), keys.list());
     }
 
     @Override

@@ -11,13 +11,13 @@ import io.blockdb.db.ShardLedger;
 import io.blockdb.db.Transactions;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.raft.calls.Blocking;
 import io.blockdb.raft.MemberConfig;
-import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.Replicas;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardService.Call;
+import io.blockdb.raft.calls.Blocking;
+import io.blockdb.raft.calls.NotServedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -145,7 +145,8 @@ public final class Shards {
             return start(() -> coordinator.write(split));
         }
         // Only shard 0 has the principals.
-        WriteBatch own = home == 0 ? batch : batch.withConditions(split.share(home).conditions());
+        WriteBatch own =
+                home == 0 ? batch : batch.withConditions(split.share(home).conditions());
         return member.openDatabase()
                 .shard()
                 .writeAsync(own, answers)
@@ -173,7 +174,9 @@ public final class Shards {
         LocalParticipant replica = participant(shard, member);
         List<OpenPart> parts = replica.writing(
                 new Footprint().addRead(table, key), replica.database().snapshot());
-        return parts.isEmpty() ? CompletableFuture.completedFuture(List.of()) : start(() -> replica.endIfDecided(parts));
+        return parts.isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : start(() -> replica.endIfDecided(parts));
     }
 
     /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */

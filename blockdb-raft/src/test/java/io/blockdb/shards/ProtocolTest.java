@@ -220,7 +220,8 @@ final class ProtocolTest extends WithThreeShards {
         shards.prepare("holder", 5, shards.puts("held", "0a", "1a", "1b"));
         refused(Reason.LOCKED, () -> shards.coordinator.commit("younger", 6, shards.puts("younger", "2a", "1a")));
         refused(Reason.LOCKED, () -> shards.coordinator.commit("at-home", 6, shards.puts("younger", "1a", "2a")));
-        Future<Committed> older = waiting(() -> shards.coordinator.commit("older", 4, shards.puts("older", "2a", "1a")));
+        Future<Committed> older =
+                waiting(() -> shards.coordinator.commit("older", 4, shards.puts("older", "2a", "1a")));
         Future<Committed> plain = waiting(() -> shards.coordinator.write(shards.puts("plain", "1b")));
         shards.shard(1).recover(shards.openParts().get(0));
         older.get();

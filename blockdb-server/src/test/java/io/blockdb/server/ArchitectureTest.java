@@ -34,16 +34,29 @@ class ArchitectureTest {
             .importPackages(ROOT);
 
     /** The packages in order. Each may use those after it. The first is the root package. */
-    private static final List<String> FROM_THE_TOP =
-            List.of("", ".redis", ".http.routes", ".http", ".http.json", ".net", ".transactions", ".ledgers", ".feed", ".metrics", ".security", ".node", ".security.tls", ".config");
+    private static final List<String> FROM_THE_TOP = List.of(
+            "",
+            ".redis",
+            ".http.routes",
+            ".http",
+            ".http.json",
+            ".net",
+            ".transactions",
+            ".ledgers",
+            ".feed",
+            ".metrics",
+            ".security",
+            ".node",
+            ".security.tls",
+            ".config");
 
     private static final String JSON = "com.fasterxml.jackson.core..";
     private static final String JSON_NAMES = "com.fasterxml.jackson.annotation..";
     private static final String[] FACES = {ROOT + ".http..", ROOT + ".redis.."};
 
     /** What a face may ask of a node: how it is, and the way to other members. */
-    private static final Set<String> OF_NODE_FOR_FACES =
-            Set.of("status", "unready", "stats", "cluster", "nodeId", "leaderId", "ledgerId", "openings", "ask", "answerWith");
+    private static final Set<String> OF_NODE_FOR_FACES = Set.of(
+            "status", "unready", "stats", "cluster", "nodeId", "leaderId", "ledgerId", "openings", "ask", "answerWith");
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(

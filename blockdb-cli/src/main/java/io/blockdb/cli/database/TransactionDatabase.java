@@ -66,8 +66,8 @@ public final class TransactionDatabase implements Database {
     private void check(Condition condition) throws IOException {
         if (condition instanceof Condition.OfKey ofKey) {
             Entry entry = transaction.get(ofKey.table(), ofKey.key(), Detail.VALUE);
-Revision revision = entry == null ? null : entry.revision();
-            long found = revision == null ? -1 : revision.sequence();
+            Revision revision = entry == null ? null : entry.revision();
+            long found = revision == null ? -1 : Math.max(revision.sequence(), revision.erasureSequence());
             boolean holds = condition instanceof Condition.Unchanged unchanged
                     ? revision != null && found == unchanged.sequence()
                     : revision == null;

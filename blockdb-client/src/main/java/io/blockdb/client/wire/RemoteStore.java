@@ -92,7 +92,9 @@ public final class RemoteStore implements Store {
         }
         if (writes.isEmpty() || !expected.isEmpty()) {
             throw new IllegalArgumentException(
-                    writes.isEmpty() ? "the batch is empty" : "a server takes conditions only on keys that are written");
+                    writes.isEmpty()
+                            ? "the batch is empty"
+                            : "a server takes conditions only on keys that are written");
         }
         return writes;
     }

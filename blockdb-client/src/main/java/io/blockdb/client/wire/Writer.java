@@ -79,7 +79,12 @@ public final class Writer {
         Place place = EntryCalls.place(done);
         return new Written(
                 new Commit(
-                        sequence, entries, place.height(), place.blockHash(), place.timestamp(), done.truth("existing")),
+                        sequence,
+                        entries,
+                        place.height(),
+                        place.blockHash(),
+                        place.timestamp(),
+                        done.truth("existing")),
                 done.text("ledger_id", ""),
                 done.textOrNull("tx_id"));
     }
@@ -113,7 +118,9 @@ public final class Writer {
         }
         return errand.send(EntryCalls.tables(null, false)).handle((listed, failure) -> {
             if (failure == null) {
-                listed.tables().forEach(table -> learn(table.info().name(), table.info().policy()));
+                listed.tables()
+                        .forEach(
+                                table -> learn(table.info().name(), table.info().policy()));
             } else if (Task.cause(failure) instanceof CallException refusal
                     && refusal.problem() != null
                     && !refusal.is(ErrorCode.UNAUTHORIZED)) {
@@ -130,12 +137,15 @@ public final class Writer {
      * who may read gets the first commit if the value is the same. So if the key can be read, nothing was written.
      */
     private static <T> CompletableFuture<T> decided(Errand errand, Throwable failure, List<Write> writes) {
-        if (!(failure instanceof CallException refusal) || !refusal.isInDoubt() || !refusal.is(ErrorCode.DUPLICATE_KEY)) {
+        if (!(failure instanceof CallException refusal)
+                || !refusal.isInDoubt()
+                || !refusal.is(ErrorCode.DUPLICATE_KEY)) {
             return CompletableFuture.failedFuture(failure);
         }
         List<Integer> numbers = Objects.requireNonNull(refusal.problem()).operations();
         Write write = writes.get(numbers.isEmpty() ? 0 : Math.floorMod(numbers.get(0), writes.size()));
-        Request get = EntryCalls.get(write.table(), write.key(), null, Detail.VALUE).request();
+        Request get =
+                EntryCalls.get(write.table(), write.key(), null, Detail.VALUE).request();
         return errand.send(Call.of(get, answer -> true).orEmpty(ErrorCode.NOT_FOUND, ErrorCode.ERASED))
                 .handle((readable, unreadable) -> refusal.inDoubt(unreadable != null))
                 .thenCompose(CompletableFuture::failedFuture);

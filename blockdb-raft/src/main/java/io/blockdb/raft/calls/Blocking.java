@@ -1,14 +1,12 @@
 package io.blockdb.raft.calls;
 
-import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** Converts between futures and calls that block. */
+/** Runs calls that block in threads of their own. */
 public final class Blocking {
     private Blocking() {}
 
@@ -27,17 +25,5 @@ public final class Blocking {
             result.completeExceptionally(new NotServedException("this server is stopping"));
         }
         return result;
-    }
-
-    /** Waits for a future, and throws its failure itself. */
-    public static <R extends @Nullable Object> R await(CompletableFuture<R> future) throws IOException {
-        try {
-            return future.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof IOException cause) {
-                throw cause;
-            }
-            throw e.getCause() instanceof RuntimeException cause ? cause : e;
-        }
     }
 }

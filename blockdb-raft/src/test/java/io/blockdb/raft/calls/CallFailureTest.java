@@ -58,7 +58,8 @@ class CallFailureTest {
 
     @Test
     void damageKeepsItsPlace() throws Exception {
-        CorruptionException damage = new CorruptionException("ledger/a @1.seg", 40_960, 12, "checksum: expected 1, found 2");
+        CorruptionException damage =
+                new CorruptionException("ledger/a @1.seg", 40_960, 12, "checksum: expected 1, found 2");
 
         CorruptionException received = assertInstanceOf(CorruptionException.class, received(damage));
 

@@ -56,7 +56,7 @@ public final class Admission {
     void admit(Context ctx, boolean stream) throws IOException {
         Access access = access(ctx.routeRoles());
         if (access == Access.OPEN) {
-            
+
             return;
         }
         String relayed = Relay.principal(ctx);

@@ -44,8 +44,6 @@ public final class Asked {
         return Names.checkedKey(bytes, "the key");
     }
 
-
-
     /** The encoding that the query specifies. */
     public static ByteText encoding(Context ctx) {
         return ByteText.named(ctx.queryParam("encoding"));
@@ -56,7 +54,6 @@ public final class Asked {
         String inPath = ctx.pathParamMap().get("table");
         return Names.table(inPath != null ? inPath : ctx.queryParam("table"));
     }
-
 
     /** A number in the query, or a default. */
     public static long number(Context ctx, String name, long min, long max, long byDefault) {

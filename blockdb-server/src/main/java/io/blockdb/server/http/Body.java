@@ -80,7 +80,6 @@ public final class Body {
      */
     private static Handler first(int bytesMax, Duration timeout, Handler next) {
         return ctx -> {
-            
             checkType(ctx);
             Body body = new Body(ctx, bytesMax, timeout);
             if (body.read()) {

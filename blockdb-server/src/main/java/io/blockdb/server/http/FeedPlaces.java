@@ -60,8 +60,7 @@ public final class FeedPlaces {
         return new Handler.Wrapper() {
             @Override
             public boolean handle(Request request, Response response, Callback callback) throws Exception {
-                if (!HttpMethod.GET.is(request.getMethod())
-                        || !TablePaths.isFeed(Request.getPathInContext(request))) {
+                if (!HttpMethod.GET.is(request.getMethod()) || !TablePaths.isFeed(Request.getPathInContext(request))) {
                     return super.handle(request, response, callback);
                 }
                 Problem problem = take(request);

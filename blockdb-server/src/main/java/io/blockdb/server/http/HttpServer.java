@@ -1,8 +1,8 @@
 package io.blockdb.server.http;
 
-import io.blockdb.server.net.Answers;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.net.Answers;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
@@ -81,25 +81,22 @@ public final class HttpServer implements AutoCloseable {
             @Nullable Certificates certificates,
             Node node,
             Gate gate,
-            MemoryBudget memory, Metrics metrics, Function<Executor, Site> sites) {
+            MemoryBudget memory,
+            Metrics metrics,
+            Function<Executor, Site> sites) {
         this.settings = HttpSettings.of(config);
         this.threads = threads(settings);
         this.headers = new HeaderDeadline(settings.limits().headerTimeout());
         this.tls = certificates == null ? null : new TlsConnection(certificates, headers);
-        this.watch = new RequestWatch(
-                metrics, config.logging().slowRequest().toMillis());
+        this.watch = new RequestWatch(metrics, config.logging().slowRequest().toMillis());
         this.feeds = new FeedPlaces(settings.connectionsMax(), settings.limits().watchersPerAddress());
         Site site = sites.apply(answers());
         this.relay = site.relay();
         this.routes = new Routes(settings, feeds, node, gate, memory, site);
-        metrics
-                .gauge("blockdb_http_requests_in_flight", "Requests in progress.", routes::requestsInFlight);
+        metrics.gauge("blockdb_http_requests_in_flight", "Requests in progress.", routes::requestsInFlight);
         metrics.gauge("blockdb_http_connections", "Open connections.", this::connections);
-        metrics
-                .counter(
-                        "blockdb_watchers_refused",
-                        "Watchers that were refused because there were too many.",
-                        feeds::refused);
+        metrics.counter(
+                "blockdb_watchers_refused", "Watchers that were refused because there were too many.", feeds::refused);
         this.javalin = Javalin.create(this::configure);
     }
 

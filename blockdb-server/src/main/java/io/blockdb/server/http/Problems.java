@@ -63,7 +63,9 @@ public final class Problems {
         if (failure instanceof ErasedException erased) {
             problem.with("erasure_sequence", erased.erasureSequence());
         }
-        return failure instanceof RefusedException refused && code != ErrorCode.LOCKED ? described(problem, refused) : problem;
+        return failure instanceof RefusedException refused && code != ErrorCode.LOCKED
+                ? described(problem, refused)
+                : problem;
     }
 
     private static Problem of(ErrorCode code, Throwable failure, String message, String request) {
@@ -103,12 +105,10 @@ public final class Problems {
         };
     }
 
-
     /** The problem of a condition that does not hold. */
     public static Problem failed(ConflictException conflict, Problem.Kind kind) {
         return described(new Problem(kind, String.valueOf(conflict.getMessage())), conflict);
     }
-
 
     /** Adds the fields that say why a write was refused. */
     private static Problem described(Problem problem, RefusedException refused) {

@@ -52,13 +52,9 @@ public final class Relay {
             NODE,
             HEIGHT);
 
-
-
     private final Holders holders;
     private final boolean needed;
     private volatile @Nullable LocalConnector connector;
-
-
 
     /** Also answers the requests that other members pass on. */
     public Relay(Holders holders) {
@@ -106,7 +102,9 @@ public final class Relay {
                 .add(PRINCIPAL + ": " + Asked.guard(ctx).caller().id())
                 .add(RequestIds.HEADER + ": " + RequestIds.of(ctx))
                 .add("Content-Length: " + body.length);
-        ASKED.stream().filter(name -> ctx.header(name) != null).forEach(name -> head.add(name + ": " + ctx.header(name)));
+        ASKED.stream()
+                .filter(name -> ctx.header(name) != null)
+                .forEach(name -> head.add(name + ": " + ctx.header(name)));
         byte[] request = new ByteWriter(head.length() + body.length)
                 .bytes(head.toString().getBytes(UTF_8))
                 .bytes(body)
@@ -126,9 +124,6 @@ public final class Relay {
         Problems.answered(ctx);
         ctx.status(reply.status()).result(reply.body());
     }
-
-
-
 
     private Reply exchange(byte[] request) throws IOException {
         LocalConnector local = connector;

@@ -39,8 +39,7 @@ public final class Routes {
 
     private static final String CORS_HEADERS =
             "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";
-    private static final String CORS_EXPOSED =
-            "ETag, Retry-After, X-Request-Id, " + Relay.NODE + ", " + Relay.HEIGHT;
+    private static final String CORS_EXPOSED = "ETag, Retry-After, X-Request-Id, " + Relay.NODE + ", " + Relay.HEIGHT;
 
     private final HttpSettings settings;
     private final List<Route> all = new ArrayList<>();
@@ -56,12 +55,7 @@ public final class Routes {
     private final MemoryBudget memory;
     private final Semaphore turns;
 
-    Routes(
-            HttpSettings settings,
-            FeedPlaces feeds,
-            Node node,
-            Gate gate,
-            MemoryBudget memory, HttpServer.Site site) {
+    Routes(HttpSettings settings, FeedPlaces feeds, Node node, Gate gate, MemoryBudget memory, HttpServer.Site site) {
         this.settings = settings;
         this.node = node;
         this.inFlight = new Semaphore(settings.limits().requestsInFlight());
@@ -80,8 +74,6 @@ public final class Routes {
         all.sort(Comparator.comparing(Route::template)
                 .thenComparing(route -> route.method().name()));
     }
-
-
 
     /** All routes, ordered by template and method. */
     public List<Route> all() {

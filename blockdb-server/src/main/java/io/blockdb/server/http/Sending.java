@@ -1,6 +1,5 @@
 package io.blockdb.server.http;
 
-import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.ByteBuffer;

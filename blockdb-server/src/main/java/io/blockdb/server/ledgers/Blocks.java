@@ -104,8 +104,9 @@ public final class Blocks {
             List<Leaf> entries = new ArrayList<>();
             for (int i = 0; i < block.entryCount(); i++) {
                 EntryLeaf leaf = block.leaf(i);
-                StoredValue stored =
-                        values && leaf.kind() == EntryLeaf.KIND_PUT && caller.mayRead(leaf.table()) ? block.value(i) : null;
+                StoredValue stored = values && leaf.kind() == EntryLeaf.KIND_PUT && caller.mayRead(leaf.table())
+                        ? block.value(i)
+                        : null;
                 entries.add(
                         stored == null || stored.isErased()
                                 ? new Leaf(block.leafBytes(i), leaf, stored != null, null, new byte[0])

@@ -76,7 +76,6 @@ final class Integrity {
         }
     }
 
-
     /** Verifies a ledger once no other thread does, and records the result if it is complete or bad. */
     VerifyReport verify(BlockDb db, VerifyScope scope) throws IOException {
         int shard = shardOf(db);

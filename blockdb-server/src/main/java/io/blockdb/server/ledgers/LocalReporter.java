@@ -51,7 +51,8 @@ record LocalReporter(int shard, Node replica, Integrity integrity) implements Re
     public ShardReport verify(Reporter.Scope scope) throws IOException {
         BlockDb db = current();
         try {
-            return ShardReport.of(shard, LocalStore.ledgerOf(db), replica.nodeId(), integrity.verify(db, scope.parsed()));
+            return ShardReport.of(
+                    shard, LocalStore.ledgerOf(db), replica.nodeId(), integrity.verify(db, scope.parsed()));
         } catch (UnavailableException | IllegalStateException e) {
             throw new NotServedException(replica.nodeId() + " cannot verify it now: " + e.getMessage());
         }

@@ -94,7 +94,8 @@ public final class Proofs {
     private Receipt shown(Target target, Caller caller, Receipt receipt, boolean cosigned) throws IOException {
         boolean reads = seesValue(caller, TableName.of(receipt.table()));
         Receipt signed = cosigned
-                ? database(target).receipt(receipt.sequence(), node.ledger(target.shard()).cosignedCheckpoint())
+                ? database(target)
+                        .receipt(receipt.sequence(), node.ledger(target.shard()).cosignedCheckpoint())
                 : receipt;
         return reads ? signed : signed.withheld();
     }
@@ -150,7 +151,9 @@ public final class Proofs {
     }
 
     private <R> R ask(int shard, ShardService.Call<Prover, R> call) throws IOException {
-        return provers == null ? call.on(new LedgerProver(node)) : provers.service().call(shard, call);
+        return provers == null
+                ? call.on(new LedgerProver(node))
+                : provers.service().call(shard, call);
     }
 
     /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
@@ -209,9 +212,8 @@ public final class Proofs {
         }
         byte[] previous = home.previous();
         if (previous != null && !sees(caller, previous)) {
-            throw new ForbiddenException(
-                    "the bundle includes the entry before the transaction, which you may not read:"
-                            + " ask an auditor for it");
+            throw new ForbiddenException("the bundle includes the entry before the transaction, which you may not read:"
+                    + " ask an auditor for it");
         }
     }
 

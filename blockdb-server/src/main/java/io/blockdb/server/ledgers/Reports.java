@@ -123,8 +123,9 @@ public final class Reports {
         ShardService<Reporter> service = anywhere().within(CONDITION_PATIENCE);
         return questions.compute(
                 shard,
-                (unused, last) ->
-                        last == null || last.isDone() ? all.start(() -> service.call(shard, Reporter::condition)) : last);
+                (unused, last) -> last == null || last.isDone()
+                        ? all.start(() -> service.call(shard, Reporter::condition))
+                        : last);
     }
 
     /**
@@ -200,7 +201,9 @@ public final class Reports {
             all = node.ledger(target.shard()).database().indexes();
         } else {
             List<Reporter.Indexes> found = shards.all().each(shard -> anywhere().call(shard, Reporter::indexes));
-            all = found.get(0).declared().stream().map(index -> total(index, found)).toList();
+            all = found.get(0).declared().stream()
+                    .map(index -> total(index, found))
+                    .toList();
         }
         Caller caller = target.guard().now();
         return all.stream()

@@ -28,7 +28,11 @@ public record Survey(@Nullable Stats stats, boolean verified, String integrity, 
      * @param available whether a replica has answered
      * @param figures that answer, or null
      */
-    public record Shard(int shard, LedgerId ledgerId, boolean available, @JsonUnwrapped @Nullable Figures figures) {}
+    public record Shard(
+            int shard,
+            LedgerId ledgerId,
+            boolean available,
+            @JsonUnwrapped @Nullable Figures figures) {}
 
     record Figures(
             String nodeId,
@@ -72,14 +76,18 @@ public record Survey(@Nullable Stats stats, boolean verified, String integrity, 
         String where = "";
         for (int shard = 0; shard < layout.count(); shard++) {
             Reporter.Condition answer = answers.get(shard);
-            shards.add(new Shard(shard, layout.ledger(shard), answer != null, answer == null ? null : Figures.of(answer)));
+            shards.add(
+                    new Shard(shard, layout.ledger(shard), answer != null, answer == null ? null : Figures.of(answer)));
             Integrity.Known known = answer == null ? Integrity.Known.NOTHING : answer.integrity();
             if (worst == null || Integrity.Known.WORST_FIRST.compare(known, worst) < 0) {
                 worst = known;
-                where = answer == null ? "shard " + shard + " does not answer" : answer.figures().name();
+                where = answer == null
+                        ? "shard " + shard + " does not answer"
+                        : answer.figures().name();
             }
         }
-        List<ReplicaFigures> all = answers.values().stream().map(Reporter.Condition::figures).toList();
+        List<ReplicaFigures> all =
+                answers.values().stream().map(Reporter.Condition::figures).toList();
         boolean verified = Objects.requireNonNull(worst).verified();
         return new Survey(
                 first == null ? null : ReplicaFigures.total(member, first, all),

@@ -69,7 +69,8 @@ public final class Upkeep {
             throws IOException {
         Node ledger = node.ledger(target.shard());
         BlockDb db = ledger.database();
-        Commit commit = ledger.erase(table, key, sequence, reason, target.guard().confirmAdmin());
+        Commit commit =
+                ledger.erase(table, key, sequence, reason, target.guard().confirmAdmin());
         List<ErasedOn> members = ledger.awaitErased(commit, patience);
         return new Erased(commit, db.copiesOf(sequence), members);
     }
@@ -83,7 +84,8 @@ public final class Upkeep {
         }
         if (backups == null) {
             throw new StoreException(
-                    ErrorCode.CONFLICT, "this server writes no backups: set backup_dir in [database] of its configuration");
+                    ErrorCode.CONFLICT,
+                    "this server writes no backups: set backup_dir in [database] of its configuration");
         }
         if (!running.compareAndSet(false, true)) {
             throw new RunningException("backup");

@@ -50,10 +50,6 @@ abstract class LocalNode implements Node {
         return failure instanceof IllegalStateException e ? closed(written, e) : failed(failure);
     }
 
-
-
-    
-
     private <T> T waiting(Write<T> write) throws IOException {
         BlockDb held = database();
         try {
@@ -64,10 +60,6 @@ abstract class LocalNode implements Node {
             throw closed(held, e);
         }
     }
-
-
-
-
 
     /** Also works below the watermark: what must be erased must be erased. */
     @Override

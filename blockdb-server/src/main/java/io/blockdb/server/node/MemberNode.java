@@ -170,10 +170,6 @@ public final class MemberNode extends ReplicaNode {
         return HealthSurvey.of(fresh || recent.isEmpty() ? held.members() : recent);
     }
 
-
-
-
-
     @Override
     @Nullable
     RaftMember started() {

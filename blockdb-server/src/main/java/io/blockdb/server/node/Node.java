@@ -56,12 +56,6 @@ public interface Node extends Replica, AutoCloseable {
         return shards == null ? this : shards.node(shard);
     }
 
-
-
-
-
-
-
     /** As {@link BlockDb#erase}; returns once the value is overwritten. */
     Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException;
 

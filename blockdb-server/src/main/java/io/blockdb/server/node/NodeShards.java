@@ -136,7 +136,6 @@ public final class NodeShards {
         return store;
     }
 
-
     /**
      * This member's replica of one shard, as a node with one ledger. It is unavailable while the member holds none. Do not write
      * keys of clients to it.

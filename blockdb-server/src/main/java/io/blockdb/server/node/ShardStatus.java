@@ -29,7 +29,13 @@ import org.jspecify.annotations.Nullable;
  * @param replicas its replicas, ordered by member; empty if none answers
  */
 public record ShardStatus(
-        int shard, String ledgerId, String leader, long height, int openParts, @JsonIgnore long moves, List<Replica> replicas) {
+        int shard,
+        String ledgerId,
+        String leader,
+        long height,
+        int openParts,
+        @JsonIgnore long moves,
+        List<Replica> replicas) {
     /**
      * One copy of a shard.
      *

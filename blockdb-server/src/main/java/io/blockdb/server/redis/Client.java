@@ -164,7 +164,8 @@ final class Client {
     /** Makes the client a stranger if its credentials have ended. */
     void renew() {
         try {
-            if (login.end() != Long.MAX_VALUE && login.end() <= Clocks.calendar().millis()) {
+            if (login.end() != Long.MAX_VALUE
+                    && login.end() <= Clocks.calendar().millis()) {
                 loggedOut("the token has expired");
             }
             Caller unused = guard().now();
@@ -198,7 +199,11 @@ final class Client {
         return switch (ErrorCode.of(failure)) {
             case UNAUTHORIZED -> refused(command, WRONG, message, NO_LOGIN);
             case FORBIDDEN ->
-                refused(command, FORBIDDEN, message, guard().caller().principal() == null ? NO_LOGIN : "NOPERM " + message);
+                refused(
+                        command,
+                        FORBIDDEN,
+                        message,
+                        guard().caller().principal() == null ? NO_LOGIN : "NOPERM " + message);
             case UNAVAILABLE -> "LOADING " + message;
             case NO_LEADER -> "CLUSTERDOWN " + message;
             case READ_ONLY -> "READONLY " + message;

@@ -16,7 +16,8 @@ final class ClientCommand {
             client.label("name", request.latin(2));
             reply.ok();
         } else if (subcommand.equals("getname") && size == 2) {
-            reply.value(client.label("name").isEmpty() ? null : client.label("name").getBytes(US_ASCII));
+            reply.value(
+                    client.label("name").isEmpty() ? null : client.label("name").getBytes(US_ASCII));
         } else if (subcommand.equals("id") && size == 2) {
             reply.integer(client.id());
         } else if ((subcommand.equals("info") || subcommand.equals("list")) && size == 2) {

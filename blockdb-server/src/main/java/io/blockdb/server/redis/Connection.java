@@ -218,7 +218,9 @@ final class Connection extends AbstractConnection.NonBlocking {
 
     /** Pipelines that wait leave half of the memory to others. Beyond that, a client must read before it sends more. */
     private boolean readsAhead() {
-        return !ending && client.isAdmitted() && services.memory().taken() < services.memory().max() / 2;
+        return !ending
+                && client.isAdmitted()
+                && services.memory().taken() < services.memory().max() / 2;
     }
 
     /** The next command; null if there is none, or if the replies should be sent first. */

@@ -45,36 +45,53 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
         ClusterStatus cluster = node.cluster();
         Runtime runtime = Runtime.getRuntime();
         Map<String, Task<String>> sections = new LinkedHashMap<>();
-        sections.put("Server", () -> field("redis_version", ServerCommands.REDIS_VERSION)
-                + field("blockdb_version", version)
-                + field("redis_mode", "standalone")
-                + field("process_id", ProcessHandle.current().pid())
-                + field("tcp_port", port)
-                + field("uptime_in_seconds", ManagementFactory.getRuntimeMXBean().getUptime() / 1_000));
-        sections.put("Ledger", () -> field("ledger_id", node.ledgerId())
-                + field("height", cluster.height())
-                + field("head_hash", cluster.headHash())
-                + field("state", node.status().state()));
-        sections.put("Clients", () -> field("connected_clients", connected.getAsInt())
-                + field("maxclients", connectionsMax)
-                + field("blocked_clients", 0));
-        sections.put("Memory", () -> field("used_memory", runtime.totalMemory() - runtime.freeMemory())
-                + field("total_system_memory", runtime.maxMemory())
-                + field("maxmemory", 0)
-                + field("maxmemory_policy", "noeviction")
-                + field("mem_clients_normal", services.memory().taken())
-                + field("maxmemory_clients", services.memory().max()));
+        sections.put(
+                "Server",
+                () -> field("redis_version", ServerCommands.REDIS_VERSION)
+                        + field("blockdb_version", version)
+                        + field("redis_mode", "standalone")
+                        + field("process_id", ProcessHandle.current().pid())
+                        + field("tcp_port", port)
+                        + field(
+                                "uptime_in_seconds",
+                                ManagementFactory.getRuntimeMXBean().getUptime() / 1_000));
+        sections.put(
+                "Ledger",
+                () -> field("ledger_id", node.ledgerId())
+                        + field("height", cluster.height())
+                        + field("head_hash", cluster.headHash())
+                        + field("state", node.status().state()));
+        sections.put(
+                "Clients",
+                () -> field("connected_clients", connected.getAsInt())
+                        + field("maxclients", connectionsMax)
+                        + field("blocked_clients", 0));
+        sections.put(
+                "Memory",
+                () -> field("used_memory", runtime.totalMemory() - runtime.freeMemory())
+                        + field("total_system_memory", runtime.maxMemory())
+                        + field("maxmemory", 0)
+                        + field("maxmemory_policy", "noeviction")
+                        + field("mem_clients_normal", services.memory().taken())
+                        + field("maxmemory_clients", services.memory().max()));
         sections.put("Persistence", () -> field("loading", node.status().state() == NodeStatus.State.STARTING ? 1 : 0));
-        sections.put("Stats", () -> field("total_connections_received", accepted.getAsLong())
-                + field("total_commands_processed", services.received().sum())
-                + field("evicted_keys", 0)
-                + field("pubsub_channels", services.channels().names().size())
-                + field("pubsub_patterns", services.channels().countPatterns()));
-        sections.put("Replication", () -> field("role", "master")
-                + field("node_id", node.nodeId())
-                + field("leader_id", node.leaderId())
-                + field("connected_slaves", 0));
-        sections.put("Cluster", () -> field("cluster_enabled", 0) + field("members", cluster.members().size()));
+        sections.put(
+                "Stats",
+                () -> field("total_connections_received", accepted.getAsLong())
+                        + field("total_commands_processed", services.received().sum())
+                        + field("evicted_keys", 0)
+                        + field("pubsub_channels", services.channels().names().size())
+                        + field("pubsub_patterns", services.channels().countPatterns()));
+        sections.put(
+                "Replication",
+                () -> field("role", "master")
+                        + field("node_id", node.nodeId())
+                        + field("leader_id", node.leaderId())
+                        + field("connected_slaves", 0));
+        sections.put(
+                "Cluster",
+                () -> field("cluster_enabled", 0)
+                        + field("members", cluster.members().size()));
         sections.put("Keyspace", () -> keyspace(session));
         List<String> texts = new ArrayList<>();
         for (Map.Entry<String, Task<String>> section : sections.entrySet()) {
@@ -91,7 +108,8 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
 
     private static boolean isNamed(Request request, String section) {
         return IntStream.range(1, request.size())
-                .anyMatch(i -> Stream.of(section, "all", "default", "everything").anyMatch(name -> request.is(i, name)));
+                .anyMatch(
+                        i -> Stream.of(section, "all", "default", "everything").anyMatch(name -> request.is(i, name)));
     }
 
     /** The databases that the client may read. The other sections are needed most when these cannot be read. */
@@ -110,7 +128,9 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
                 }
             }
         } catch (IOException | RuntimeException e) {
-            text.append("# ").append(session.client().explain("info", e).replaceAll("[\r\n]", " ")).append("\r\n");
+            text.append("# ")
+                    .append(session.client().explain("info", e).replaceAll("[\r\n]", " "))
+                    .append("\r\n");
         }
         return text.toString();
     }

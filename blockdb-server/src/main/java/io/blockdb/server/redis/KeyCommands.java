@@ -43,14 +43,21 @@ final class KeyCommands {
 
     List<Command> all() {
         Command.Data delete = (keys, request, reply) -> reply.integer(delete(keys, request));
-        Command.Data type = (keys, request, reply) -> reply.status(keys.find(request.at(1)) == null ? "none" : "string");
+        Command.Data type =
+                (keys, request, reply) -> reply.status(keys.find(request.at(1)) == null ? "none" : "string");
         return List.of(
-                Command.write("del", -2, delete, "Deletes keys. Their history stays.").keysTo(-1, 1),
-                Command.write("unlink", -2, delete, "Deletes keys. Their history stays.").keysTo(-1, 1),
-                Command.write("rename", 3, rename(true), "Moves a value to another key.").keysTo(2, 1),
-                Command.write("renamenx", 3, rename(false), "Moves a value to an absent key.").keysTo(2, 1),
-                Command.write("copy", -3, KeyCommands::copy, "Copies a value to another key.").keysTo(2, 1),
-                Command.read("exists", -2, KeyCommands::exists, "Counts the keys that exist.").keysTo(-1, 1),
+                Command.write("del", -2, delete, "Deletes keys. Their history stays.")
+                        .keysTo(-1, 1),
+                Command.write("unlink", -2, delete, "Deletes keys. Their history stays.")
+                        .keysTo(-1, 1),
+                Command.write("rename", 3, rename(true), "Moves a value to another key.")
+                        .keysTo(2, 1),
+                Command.write("renamenx", 3, rename(false), "Moves a value to an absent key.")
+                        .keysTo(2, 1),
+                Command.write("copy", -3, KeyCommands::copy, "Copies a value to another key.")
+                        .keysTo(2, 1),
+                Command.read("exists", -2, KeyCommands::exists, "Counts the keys that exist.")
+                        .keysTo(-1, 1),
                 Command.read("type", 2, type, "Returns the type of a key."),
                 Command.scan("keys", 2, KeyCommands::keys, "Lists the keys that match a pattern."),
                 Command.scan("scan", -2, this::scan, "Lists some keys, and where to continue."),
@@ -245,7 +252,8 @@ final class KeyCommands {
             reply.bulk("state").bulk(revision.state().name().toLowerCase(Locale.ROOT));
             reply.bulk("value").value(revision.value());
             reply.bulk("expires").integer(Keyspace.expiryMillis(revision));
-            reply.bulk("author").value(author.id().isEmpty() ? null : author.id().getBytes(UTF_8));
+            reply.bulk("author")
+                    .value(author.id().isEmpty() ? null : author.id().getBytes(UTF_8));
             reply.bulk("author_name").value(name == null ? null : name.getBytes(UTF_8));
         }
     }

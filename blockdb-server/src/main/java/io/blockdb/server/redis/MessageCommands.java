@@ -38,7 +38,10 @@ final class MessageCommands {
     }
 
     private static void confirm(Session session, Request request, Reply reply, byte @Nullable [] name) {
-        reply.push(3).bulk(request.name()).value(name).integer(session.subscriber().count());
+        reply.push(3)
+                .bulk(request.name())
+                .value(name)
+                .integer(session.subscriber().count());
     }
 
     private static Command.Control unsubscribe(boolean patterns) {
@@ -79,7 +82,8 @@ final class MessageCommands {
         } else if (request.is(1, "NUMSUB")) {
             reply.array(2 * (request.size() - 2));
             for (int i = 2; i < request.size(); i++) {
-                reply.bulk(request.at(i)).integer(channels.subscribers(request.latin(i)).size());
+                reply.bulk(request.at(i))
+                        .integer(channels.subscribers(request.latin(i)).size());
             }
         } else if (request.is(1, "NUMPAT") && request.size() == 2) {
             reply.integer(channels.countPatterns());

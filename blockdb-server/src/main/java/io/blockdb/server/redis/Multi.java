@@ -97,7 +97,7 @@ final class Multi {
         for (byte[] key : request.from(1)) {
             Revision revision = keys.find(key);
             Key named = Key.of(keys.table(), key);
-            if (!watched.containsKey(named) && added.put(named, revision == null ? -1 : revision.sequence()) == null) {
+            if (!watched.containsKey(named) && added.put(named, Work.version(revision)) == null) {
                 size += key.length + Key.OVERHEAD;
             }
             if (watched.size() + added.size() > limits.batchOperations()) {

@@ -91,7 +91,9 @@ final class PipelinedWrites {
      */
     boolean add(Call call) throws IOException {
         Request request = call.request();
-        if (!tables.isReady(call.table()) || request.size() > COMMAND_WORDS_MAX || request.bytes() > COMMAND_BYTES_MAX) {
+        if (!tables.isReady(call.table())
+                || request.size() > COMMAND_WORDS_MAX
+                || request.bytes() > COMMAND_BYTES_MAX) {
             return false;
         }
         client.store().check(call.table(), true);
@@ -112,7 +114,8 @@ final class PipelinedWrites {
         call.run(group.keys, reply);
         group.calls.add(call);
         boolean expires = !call.is("mset") && request.size() > 3;
-        group.doubtful |= expires || tables.hasUniqueIndex(call.table()) || client.store().waitsForMembers();
+        group.doubtful |=
+                expires || tables.hasUniqueIndex(call.table()) || client.store().waitsForMembers();
         if (group != last) {
             groups.add(group);
         }
@@ -165,7 +168,9 @@ final class PipelinedWrites {
     /** Whether nothing was written, and the cause may be a single command, perhaps of another client. */
     private static boolean isRefusal(Throwable failure) {
         ErrorCode code = ErrorCode.of(failure);
-        return Task.cause(failure) instanceof RefusedException || code == ErrorCode.INVALID || code == ErrorCode.FORBIDDEN;
+        return Task.cause(failure) instanceof RefusedException
+                || code == ErrorCode.INVALID
+                || code == ErrorCode.FORBIDDEN;
     }
 
     private CompletableFuture<Boolean> answer(Call call, @Nullable Throwable failure, boolean again) {

@@ -229,8 +229,7 @@ public final class RedisServer implements AutoCloseable {
                 address = (source.contains(":") ? "[" + source + "]" : source) + ":" + remote.getPort();
             }
             Client client = new Client(services, ids.incrementAndGet(), address, source);
-            Gathering gathering = gatherings.computeIfAbsent(
-                    Place.selectorOf(endPoint), Gathering::new);
+            Gathering gathering = gatherings.computeIfAbsent(Place.selectorOf(endPoint), Gathering::new);
             Connection connection = new Connection(services, endPoint, client, gathering, answers);
             open.add(connection);
             connection.addEventListener(new org.eclipse.jetty.io.Connection.Listener() {

@@ -228,7 +228,7 @@ final class Runner {
         for (Map.Entry<Key, Long> watched : work.watched().entrySet()) {
             keys.use(watched.getKey().table());
             Revision newest = keys.find(watched.getKey().bytes());
-            if (watched.getValue() != (newest == null ? -1 : newest.sequence())) {
+            if (watched.getValue() != Work.version(newest)) {
                 reply.noArray();
                 return;
             }
@@ -263,7 +263,10 @@ final class Runner {
             return CompletableFuture.completedFuture(true);
         }
         List<byte[]> words = new ArrayList<>(List.of(request.at(0)));
-        for (long bytes = 0; from + words.size() <= request.size() && words.size() <= Work.KEYS_MAX / 2 && bytes < DELETED_BYTES_MAX; ) {
+        for (long bytes = 0;
+                from + words.size() <= request.size()
+                        && words.size() <= Work.KEYS_MAX / 2
+                        && bytes < DELETED_BYTES_MAX; ) {
             byte[] key = request.at(from + words.size() - 1);
             words.add(key);
             bytes += key.length;

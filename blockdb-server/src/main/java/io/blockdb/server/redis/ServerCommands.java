@@ -89,9 +89,8 @@ final class ServerCommands {
                 }
             }
         } else if (request.is(1, "DOCS")) {
-            List<Command> known = named(request).stream()
-                    .filter(Objects::nonNull)
-                    .toList();
+            List<Command> known =
+                    named(request).stream().filter(Objects::nonNull).toList();
             reply.map(known.size());
             for (Command command : known) {
                 reply.bulk(command.name()).map(2);

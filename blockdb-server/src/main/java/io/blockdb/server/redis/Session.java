@@ -274,7 +274,8 @@ final class Session {
                     }
                     return runner.run(work).thenCompose(done -> {
                         boolean complete = !reply.isArrayAt(begin)
-                                || work.calls().stream().allMatch(call -> call.command().isData());
+                                || work.calls().stream()
+                                        .allMatch(call -> call.command().isData());
                         return complete
                                 ? CompletableFuture.completedFuture(true)
                                 : Task.later(services.workers(), () -> runOthers(work));
@@ -294,7 +295,10 @@ final class Session {
             int begin = reply.size();
             try {
                 if (control == null) {
-                    reply.restore(ofKeys, places[i] - places[0], i + 1 < places.length ? places[i + 1] - places[0] : ofKeys.length);
+                    reply.restore(
+                            ofKeys,
+                            places[i] - places[0],
+                            i + 1 < places.length ? places[i + 1] - places[0] : ofKeys.length);
                 } else {
                     deadline.run();
                     control.run(this, call.request(), reply);

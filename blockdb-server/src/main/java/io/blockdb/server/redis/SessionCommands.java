@@ -53,7 +53,16 @@ final class SessionCommands {
                             reply.ok();
                         },
                         "Discards a transaction."),
-                new Command("watch", -2, Command.Kind.READ, 1, -1, 1, null, SessionCommands::watch, "Lets the next transaction fail if a key changes."),
+                new Command(
+                        "watch",
+                        -2,
+                        Command.Kind.READ,
+                        1,
+                        -1,
+                        1,
+                        null,
+                        SessionCommands::watch,
+                        "Lets the next transaction fail if a key changes."),
                 Command.control(
                         "unwatch",
                         1,

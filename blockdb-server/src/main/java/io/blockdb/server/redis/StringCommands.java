@@ -38,8 +38,10 @@ final class StringCommands {
                 Command.write("getset", 3, StringCommands::getAndSet, "Sets a value and returns the old one."),
                 Command.write("getdel", 2, StringCommands::getAndDelete, "Returns a value and deletes the key."),
                 Command.write("getex", -2, StringCommands::getAndExpire, "Returns a value and sets when it expires."),
-                Command.write("mset", -3, StringCommands::setMany, "Sets the values of several keys.").keysTo(-1, 2),
-                Command.write("msetnx", -3, StringCommands::setIfAbsent, "Sets several keys if all are absent.").keysTo(-1, 2),
+                Command.write("mset", -3, StringCommands::setMany, "Sets the values of several keys.")
+                        .keysTo(-1, 2),
+                Command.write("msetnx", -3, StringCommands::setIfAbsent, "Sets several keys if all are absent.")
+                        .keysTo(-1, 2),
                 Command.write("incr", 2, add(request -> 1), "Adds one to a number."),
                 Command.write("decr", 2, add(request -> -1), "Subtracts one from a number."),
                 Command.write("incrby", 3, add(request -> request.number(2)), "Adds to a number."),
@@ -49,7 +51,8 @@ final class StringCommands {
                 Command.write("setrange", 4, StringCommands::setRange, "Overwrites a part of a value."),
                 Command.read("get", 2, get, "Returns the value of a key."),
                 Command.read("getrange", 4, StringCommands::getRange, "Returns a part of a value."),
-                Command.read("mget", -2, StringCommands::getMany, "Returns the values of several keys.").keysTo(-1, 1),
+                Command.read("mget", -2, StringCommands::getMany, "Returns the values of several keys.")
+                        .keysTo(-1, 1),
                 Command.read("strlen", 2, length, "Returns the length of a value."));
     }
 
@@ -93,7 +96,10 @@ final class StringCommands {
 
     private static Command.Data setFor(long unitMillis) {
         return (keys, request, reply) -> {
-            keys.put(request.at(1), request.at(3), SetOptions.expiry(request, 2, unitMillis, keys.terms().received()));
+            keys.put(
+                    request.at(1),
+                    request.at(3),
+                    SetOptions.expiry(request, 2, unitMillis, keys.terms().received()));
             reply.ok();
         };
     }
@@ -189,7 +195,8 @@ final class StringCommands {
         while (text.charAt(end - 1) == '0') {
             end--;
         }
-        byte[] value = text.substring(0, text.charAt(end - 1) == '.' ? end - 1 : end).getBytes(US_ASCII);
+        byte[] value =
+                text.substring(0, text.charAt(end - 1) == '.' ? end - 1 : end).getBytes(US_ASCII);
         keys.put(request.at(1), value, Keyspace.expiryMillis(before));
         reply.bulk(value);
     }
@@ -232,7 +239,8 @@ final class StringCommands {
             throw new CommandException("ERR string exceeds maximum allowed size of "
                     + keys.terms().valueMax() + " bytes (limits.value_size)");
         }
-        reply.integer(part.length == 0 ? orEmpty(before).length : overwrite(keys, request.at(1), before, (int) offset, part));
+        reply.integer(
+                part.length == 0 ? orEmpty(before).length : overwrite(keys, request.at(1), before, (int) offset, part));
     }
 
     /** Writes into a value, which grows as needed and keeps its expiry. Returns its length. */

@@ -1,5 +1,6 @@
 package io.blockdb.server.redis;
 
+import io.blockdb.db.Revision;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -63,5 +64,10 @@ record Work(List<Call> calls, Map<Key, Long> watched, int @Nullable [] places) {
             });
         }
         return keys;
+    }
+
+    /** What WATCH remembers of a key: the sequence of its last change, which may be an erasure; -1 if it is absent. */
+    static long version(@Nullable Revision newest) {
+        return newest == null ? -1 : Math.max(newest.sequence(), newest.erasureSequence());
     }
 }

@@ -44,7 +44,6 @@ public final class Caller {
         this.everything = everything;
     }
 
-
     static Caller of(Principal principal, Proof proof) {
         return new Caller(principal, proof, false, false);
     }
@@ -52,7 +51,6 @@ public final class Caller {
     Proof proof() {
         return proof;
     }
-
 
     /** The principal; null if the caller is not authenticated. */
     public @Nullable Principal principal() {

@@ -182,7 +182,8 @@ public final class Gate {
         if (known == null) {
             return caller;
         }
-        Caller.Proof proof = new Caller.Proof(caller.proof().token(), caller.proof().password(), entries());
+        Caller.Proof proof =
+                new Caller.Proof(caller.proof().token(), caller.proof().password(), entries());
         Principal now = header == null
                 ? node.principals().find(known.id())
                 : header.regionMatches(true, 0, "Bearer ", 0, 7)

@@ -82,14 +82,16 @@ public final class Guard {
         long entries = node.database().snapshot().sequence();
         for (Caller caller = known.caller; known.entries != entries; ) {
             long checked = caller.proof().entries();
-            List<Condition.Unchanged> basis = node.principals().basis(caller.id(), caller.proof().token());
+            List<Condition.Unchanged> basis =
+                    node.principals().basis(caller.id(), caller.proof().token());
             if (basis.stream().allMatch(entry -> entry.sequence() < checked)) {
                 known = new Rights(caller, basis, entries);
                 rights = known;
             } else {
                 Caller again = gate.again(facts, caller);
                 if (again == null) {
-                    throw new UnauthorizedException("the credentials were revoked, or their principal was removed", caller.id());
+                    throw new UnauthorizedException(
+                            "the credentials were revoked, or their principal was removed", caller.id());
                 }
                 caller = again;
             }
@@ -104,7 +106,10 @@ public final class Guard {
     public CompletableFuture<Caller> confirm(Consistency consistency, long maxLagMillis) {
         return caller().principal() == null
                 ? CompletableFuture.completedFuture(caller())
-                : Task.after(Task.start(() -> node.awaitCurrent(consistency, maxLagMillis)), threads, () -> Task.now(this::now));
+                : Task.after(
+                        Task.start(() -> node.awaitCurrent(consistency, maxLagMillis)),
+                        threads,
+                        () -> Task.now(this::now));
     }
 
     /** Waits until the cluster has confirmed that the caller is an admin, and returns its id. */

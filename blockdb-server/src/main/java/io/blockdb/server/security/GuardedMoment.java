@@ -96,7 +96,11 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
         caller.requireRead(query.table());
         Matches found = moment.find(query, detail, goingOn);
         List<Matches.Hit> hits = found.hits().stream()
-                .map(hit -> new Matches.Hit(hit.key(), hit.sequence(), hit.position(), () -> shown(hit.entry().run(), caller)))
+                .map(hit -> new Matches.Hit(
+                        hit.key(),
+                        hit.sequence(),
+                        hit.position(),
+                        () -> shown(hit.entry().run(), caller)))
                 .toList();
         return new Matches(hits, found.next(), found.count(), found.examined(), found.index());
     }
@@ -105,7 +109,8 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
     public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
         caller.requireRead(table);
         History page = moment.history(table, key, from, countMax, bytesMax);
-        return new History(page.revisions().stream().map(entry -> shown(entry, caller)).toList(), page.next());
+        return new History(
+                page.revisions().stream().map(entry -> shown(entry, caller)).toList(), page.next());
     }
 
     /** A writer sees the rules of its tables, but not their sizes. */

@@ -67,23 +67,27 @@ public final class GuardedStore implements HostedStore {
     }
 
     private CompletableFuture<Written> write(WriteBatch batch, Executor answers, int attempt) {
-        return guard.current(Consistency.LINEARIZABLE, 0).thenCompose(current -> Task.start(() -> {
-            Guard.Rights rights = guard.rights();
-            boolean reads = check(rights.caller(), batch);
-            if (rights.basis().isEmpty()) {
-                return store.write(batch.author(rights.caller().id()), answers);
-            }
-            List<Condition> conditions = new ArrayList<>(rights.basis());
-            conditions.addAll(batch.conditions());
-            WriteBatch own = batch.withConditions(conditions).author(rights.caller().id());
-            CompletableFuture<Written> written = store.write(own, answers).exceptionallyCompose(failure ->
-                    isOnRights(failure) && attempt < ATTEMPTS_MAX
-                            ? write(batch, answers, attempt + 1)
-                            : CompletableFuture.failedFuture(reads ? failure : hidden(failure)));
-            return reads ? written : written.thenCompose(done -> done.commit().existing()
-                    ? Task.later(guard.threads(), () -> ownRepetition(own, done))
-                    : CompletableFuture.completedFuture(done));
-        }));
+        return guard.current(Consistency.LINEARIZABLE, 0)
+                .thenCompose(current -> Task.start(() -> {
+                    Guard.Rights rights = guard.rights();
+                    boolean reads = check(rights.caller(), batch);
+                    if (rights.basis().isEmpty()) {
+                        return store.write(batch.author(rights.caller().id()), answers);
+                    }
+                    List<Condition> conditions = new ArrayList<>(rights.basis());
+                    conditions.addAll(batch.conditions());
+                    WriteBatch own = batch.withConditions(conditions)
+                            .author(rights.caller().id());
+                    CompletableFuture<Written> written = store.write(own, answers)
+                            .exceptionallyCompose(failure -> isOnRights(failure) && attempt < ATTEMPTS_MAX
+                                    ? write(batch, answers, attempt + 1)
+                                    : CompletableFuture.failedFuture(reads ? failure : hidden(failure)));
+                    return reads
+                            ? written
+                            : written.thenCompose(done -> done.commit().existing()
+                                    ? Task.later(guard.threads(), () -> ownRepetition(own, done))
+                                    : CompletableFuture.completedFuture(done));
+                }));
     }
 
     /** Fails if the caller may not write a batch. Returns whether it may read all that the batch writes. */
@@ -91,7 +95,8 @@ public final class GuardedStore implements HostedStore {
         boolean reads = true;
         TableName checked = null;
         for (Operation operation : batch.operations()) {
-            TableName table = operation instanceof Operation.Put put ? put.table() : ((Operation.Delete) operation).table();
+            TableName table =
+                    operation instanceof Operation.Put put ? put.table() : ((Operation.Delete) operation).table();
             if (!table.equals(checked)) {
                 caller.requireWrite(table);
                 reads &= caller.mayRead(table);
@@ -104,7 +109,8 @@ public final class GuardedStore implements HostedStore {
 
     /** Whether a write was refused because the rights of its author have changed since they were checked. */
     static boolean isOnRights(Throwable failure) {
-        return Task.cause(failure) instanceof ConflictException conflict && conflict.condition().isOnRights();
+        return Task.cause(failure) instanceof ConflictException conflict
+                && conflict.condition().isOnRights();
     }
 
     /** A writer who may not read must not learn that it has guessed a stored value, unless it has written that itself. */
@@ -124,7 +130,9 @@ public final class GuardedStore implements HostedStore {
             case DUPLICATE_KEY, PARTLY_STORED -> exists();
             case DUPLICATE_VALUE ->
                 new RefusedException(
-                        refused.reason(), List.of(), "a unique index already has a value of this write; nothing was written");
+                        refused.reason(),
+                        List.of(),
+                        "a unique index already has a value of this write; nothing was written");
             default -> failure;
         };
     }
@@ -142,8 +150,11 @@ public final class GuardedStore implements HostedStore {
             }
             return store.read(at);
         });
-        return Task.after(fixed, guard.threads(), () -> guard.current(at.consistency(), at.maxLagMillis())
-                .thenApply(caller -> new GuardedMoment(fixed.join(), caller)));
+        return Task.after(
+                fixed,
+                guard.threads(),
+                () -> guard.current(at.consistency(), at.maxLagMillis())
+                        .thenApply(caller -> new GuardedMoment(fixed.join(), caller)));
     }
 
     @Override

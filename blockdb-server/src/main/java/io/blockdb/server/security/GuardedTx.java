@@ -74,7 +74,8 @@ public final class GuardedTx implements Tx {
         Caller caller = guard.now();
         caller.requireWrite(table);
         if (readOnly) {
-            throw new IllegalArgumentException("the transaction was begun to read only, or before its caller became a writer");
+            throw new IllegalArgumentException(
+                    "the transaction was begun to read only, or before its caller became a writer");
         }
         written.add(table);
         return caller;

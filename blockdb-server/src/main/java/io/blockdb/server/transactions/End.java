@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param sequence the sequence of that entry
  * @param ledger the id of its ledger
  */
-public record End(boolean committed, String reason, @Nullable Place place, long sequence, String ledger) {
+public record End(
+        boolean committed, String reason, @Nullable Place place, long sequence, String ledger) {
     /** @param reason why it was aborted, or an empty text if it was committed without a write */
     static End without(String reason) {
         return new End(reason.isEmpty(), reason, null, -1, "");

@@ -38,10 +38,13 @@ final class OpenTransaction {
     @GuardedBy("this")
     private @Nullable String doom;
 
-
-
     OpenTransaction(
-            String id, String author, long openings, GuardedTx transaction, CountedTx counted, MemoryBudget.Account memory) {
+            String id,
+            String author,
+            long openings,
+            GuardedTx transaction,
+            CountedTx counted,
+            MemoryBudget.Account memory) {
         this.id = id;
         this.author = author;
         this.openings = openings;
@@ -49,12 +52,6 @@ final class OpenTransaction {
         this.counted = counted;
         this.memory = memory;
     }
-
-
-
-
-
-
 
     /**
      * Begins a request. Returns false if another one is in progress, or the transaction is to be aborted.
@@ -92,7 +89,4 @@ final class OpenTransaction {
     synchronized boolean isCommitting() {
         return committing;
     }
-
-
-
 }

@@ -136,14 +136,17 @@ public final class OpenTransactions implements AutoCloseable {
         random.nextBytes(bytes);
         String id = node.nodeId() + "~" + HexFormat.of().formatHex(bytes);
         long openings = node.openings();
-        return Task.later(threads, () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
+        return Task.later(
+                        threads,
+                        () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
                 .thenCompose(begun -> begun)
                 .thenApply(begun -> {
                     MemoryBudget.Account account = memory.forState();
                     try {
                         if (open.size() >= OPEN_MAX) {
                             throw new StoreException(
-                                    ErrorCode.BUSY, "this server already has " + OPEN_MAX + " open transactions, the maximum");
+                                    ErrorCode.BUSY,
+                                    "this server already has " + OPEN_MAX + " open transactions, the maximum");
                         }
                         CountedTx counted = new CountedTx(begun, begun.readOnly(), limits, account);
                         add(new OpenTransaction(id, guard.caller().id(), openings, begun, counted, account), timeout);
@@ -161,7 +164,8 @@ public final class OpenTransactions implements AutoCloseable {
                 .copy()
                 .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionally(late -> {
-                    boolean unusedAnswer = tryAbort(added, "it was not ended within " + timeout.toSeconds() + " seconds");
+                    boolean unusedAnswer =
+                            tryAbort(added, "it was not ended within " + timeout.toSeconds() + " seconds");
                     return null;
                 });
     }

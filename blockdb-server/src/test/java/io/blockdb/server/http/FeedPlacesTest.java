@@ -1,9 +1,9 @@
 package io.blockdb.server.http;
 
-import io.blockdb.server.net.Answers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.server.net.Answers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

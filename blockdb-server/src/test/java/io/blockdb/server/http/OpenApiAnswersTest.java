@@ -590,5 +590,4 @@ class OpenApiAnswersTest {
         ask("revokeToken").with("token_id", made.field("token_id")).expect(200);
         ask("revokeToken").with("token_id", made.field("token_id")).expect(200);
     }
-
 }

@@ -137,7 +137,8 @@ class OpenApiTest {
     /** Only the source code shows which query parameters the server reads. */
     @Test
     void everyParameterThatIsReadIsDescribed() throws IOException {
-        Pattern read = Pattern.compile("(?:queryParam\\(|(?:number|truth|needed|bytes)\\(\\s*(?:ctx|texts),\\s*)\"([a-z_]+)\"");
+        Pattern read = Pattern.compile(
+                "(?:queryParam\\(|(?:number|truth|needed|bytes)\\(\\s*(?:ctx|texts),\\s*)\"([a-z_]+)\"");
         Set<String> inSource = new TreeSet<>();
         try (Stream<Path> files = Files.walk(Path.of("src/main/java/io/blockdb/server/http"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {

@@ -30,7 +30,9 @@ final class RelayedRightsTest {
                     .add("ada", List.of(new Grant(Role.ADMIN, null)), "")
                     .id();
             admin = token(db, adminId);
-            readerId = db.principals().add("rex", List.of(new Grant(Role.READER, TableName.of("open"))), "").id();
+            readerId = db.principals()
+                    .add("rex", List.of(new Grant(Role.READER, TableName.of("open"))), "")
+                    .id();
             reader = token(db, readerId);
         }
         try (ShardedServers cluster =
@@ -60,7 +62,11 @@ final class RelayedRightsTest {
             }
             assertEquals(403, member.get("/api/v1/scan?table=_parts", admin).status());
             transactions(member, reader, admin);
-            assertEquals(200, cluster.member(0).send("DELETE", "/api/v1/auth/principals/" + readerId, "", admin).status());
+            assertEquals(
+                    200,
+                    cluster.member(0)
+                            .send("DELETE", "/api/v1/auth/principals/" + readerId, "", admin)
+                            .status());
             for (int shard = 0; shard < 4; shard++) {
                 String path = "/api/v1/get/" + cluster.key("open", "k", shard) + "?table=open";
                 assertEquals(401, member.get(path, reader).status(), path);
@@ -73,8 +79,12 @@ final class RelayedRightsTest {
         String outcomes = "/api/v1/scan?table=_tx&count=true";
         Object before = field(member.get(outcomes, admin), "count");
         String path = "/api/v1/tx/" + field(member.post("/api/v1/tx", "", reader), "tx_id");
-        assertEquals(403, member.post(path + "/get", "{\"table\":\"closed\",\"key\":\"k\"}", reader).status());
-        assertEquals(200, member.post(path + "/scan", "{\"table\":\"open\"}", reader).status());
+        assertEquals(
+                403,
+                member.post(path + "/get", "{\"table\":\"closed\",\"key\":\"k\"}", reader)
+                        .status());
+        assertEquals(
+                200, member.post(path + "/scan", "{\"table\":\"open\"}", reader).status());
         assertEquals(200, member.post(path + "/commit", "", reader).status());
         assertEquals("aborted", field(member.get("/api/v1/tx/made-up~" + "0".repeat(32), reader), "state"));
         assertEquals(before, field(member.get(outcomes, admin), "count"));

@@ -72,7 +72,14 @@ class RightsTest {
     private record Row(String route, String query, String body, Set<Kind> allowed) {}
 
     private static final List<Row> TABLE = Stream.of(
-                    rows(ALL, "GET /", "GET /openapi.json", "GET /docs", "GET /docs/{file}", "GET /ledger", "GET /check"),
+                    rows(
+                            ALL,
+                            "GET /",
+                            "GET /openapi.json",
+                            "GET /docs",
+                            "GET /docs/{file}",
+                            "GET /ledger",
+                            "GET /check"),
                     rows(ALL, "GET /health", "GET /health/live", "GET /health/ready", "GET /membership"),
                     rows(ALL, "GET /cluster/status", "GET /cluster/health", "POST /api/v1/auth/login"),
                     rows(KNOWN, "GET /stats", "GET /metrics", "GET /cluster/balance", "GET /api/v1/auth/whoami"),
@@ -100,7 +107,10 @@ class RightsTest {
                     rows(ADMIN, "POST /api/v1/ledger/keys/rotate", "POST /api/v1/backup", "GET /cluster/locks"),
                     rows(ADMIN, "POST /cluster/add", "DELETE /cluster/remove/{node_id}"),
                     rows(ADMIN, "POST /api/v1/auth/principals", "DELETE /api/v1/auth/principals/{id}"),
-                    rows(ADMIN, "POST /api/v1/auth/principals/{id}/grants", "DELETE /api/v1/auth/principals/{id}/grants"),
+                    rows(
+                            ADMIN,
+                            "POST /api/v1/auth/principals/{id}/grants",
+                            "DELETE /api/v1/auth/principals/{id}/grants"),
                     rows(ADMIN, "POST /api/v1/auth/principals/{id}/password {\"password\":\"long enough\"}"),
                     rows(ADMIN, "POST /api/v1/auth/tokens", "DELETE /api/v1/auth/tokens/{token_id}"))
             .flatMap(List::stream)
@@ -151,7 +161,10 @@ class RightsTest {
         committed = begin(tokens.get(Kind.ADMIN));
         db.put(table, new byte[] {'j'}, new byte[0]);
         http.post("/api/v1/tx/" + committed + "/put", PUT, tokens.get(Kind.ADMIN));
-        assertEquals(200, http.post("/api/v1/tx/" + committed + "/commit", "", tokens.get(Kind.ADMIN)).status());
+        assertEquals(
+                200,
+                http.post("/api/v1/tx/" + committed + "/commit", "", tokens.get(Kind.ADMIN))
+                        .status());
     }
 
     @AfterAll
@@ -160,7 +173,8 @@ class RightsTest {
     }
 
     private String token(Principal principal) throws IOException {
-        return "Authorization: Bearer " + db.principals().createToken(principal.id(), "", 0, "").text().reveal();
+        return "Authorization: Bearer "
+                + db.principals().createToken(principal.id(), "", 0, "").text().reveal();
     }
 
     private String begin(String token) throws IOException {
@@ -175,7 +189,10 @@ class RightsTest {
     @Test
     void theTableHasEveryRoute() {
         assertEquals(
-                server.routes().stream().map(route -> route.method().name() + " " + route.template()).sorted().toList(),
+                server.routes().stream()
+                        .map(route -> route.method().name() + " " + route.template())
+                        .sorted()
+                        .toList(),
                 TABLE.stream().map(Row::route).sorted().toList());
     }
 
@@ -186,7 +203,9 @@ class RightsTest {
                 String token = tokens.get(kind);
                 String route = row.route;
                 String path = route.substring(route.indexOf(' ') + 1)
-                        .replace("{tx_id}", route.endsWith("/receipt") || !route.contains("{tx_id}") ? committed : begin(token))
+                        .replace(
+                                "{tx_id}",
+                                route.endsWith("/receipt") || !route.contains("{tx_id}") ? committed : begin(token))
                         .replace("{table}", "t")
                         .replace("<key>", "k")
                         .replace("{height}", "1")
@@ -207,7 +226,8 @@ class RightsTest {
                     assertEquals(KNOWN.contains(kind) ? 403 : 401, answer.status(), what);
                     assertEquals(before, db.snapshot().sequence(), what);
                 }
-                assertFalse(answer.body().contains("secret") && !READS.contains(kind)  && !ALL.equals(row.allowed), what);
+                assertFalse(
+                        answer.body().contains("secret") && !READS.contains(kind) && !ALL.equals(row.allowed), what);
             }
         }
     }
@@ -228,11 +248,16 @@ class RightsTest {
             assertNull(holder.getForUpdate(table, key));
             answer = Task.later(
                     task -> new Thread(task).start(),
-                    () -> http.post("/api/v1/put", put, "Authorization: Bearer " + issued.text().reveal()));
-            ShardedServers.await("the write waits", () -> db.transactions().counts().lockWaits() > waits);
+                    () -> http.post(
+                            "/api/v1/put",
+                            put,
+                            "Authorization: Bearer " + issued.text().reveal()));
+            ShardedServers.await(
+                    "the write waits", () -> db.transactions().counts().lockWaits() > waits);
             switch (change) {
                 case "remove" -> db.principals().remove(writer.id(), "");
-                case "revoke token" -> db.principals().revokeToken(writer.id(), issued.token().id(), "");
+                case "revoke token" ->
+                    db.principals().revokeToken(writer.id(), issued.token().id(), "");
                 case "revoke grant" -> db.principals().changeGrants(writer.id(), List.of(), List.of(grant), "");
                 default -> db.principals().changeGrants(writer.id(), List.of(Grant.of(Role.READER)), List.of(), "");
             }
@@ -288,7 +313,8 @@ class RightsTest {
             String value = "{\"pin\":" + pin + "}";
             String put = JsonTree.text(Map.of("table", "pins", "key", "ada", "value", value));
             Answer inside = http.post("/api/v1/tx/" + begin(token) + "/put", put, token);
-            answers.add(List.of(field(http.post("/api/v1/put", put, token), "message"), inside.status(), field(inside, "message")));
+            answers.add(List.of(
+                    field(http.post("/api/v1/put", put, token), "message"), inside.status(), field(inside, "message")));
             guesses.add(Map.of("table", "pins", "key", "guess" + pin, "value", value));
         }
 
@@ -310,7 +336,8 @@ class RightsTest {
 
         for (String path : List.of("get/k?", "history/k?", "scan?authors=true&", "find?authors=true&")) {
             for (String token : List.of(own, reader, tokens.get(Kind.ADMIN))) {
-                String body = http.get("/api/v1/" + path + "table=signed", token).body();
+                String body =
+                        http.get("/api/v1/" + path + "table=signed", token).body();
                 assertTrue(body.contains("\"author\":\"" + author.id() + "\""), body);
                 assertEquals(!token.equals(reader), body.contains("\"author_name\":\"ada\""), body);
             }

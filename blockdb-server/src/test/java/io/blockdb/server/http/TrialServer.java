@@ -52,8 +52,7 @@ final class TrialServer implements AutoCloseable {
             "store",
             "ledger");
 
-    private static final Set<String> WRITES =
-            Set.of("checkRoom", "erase", "rotateKey");
+    private static final Set<String> WRITES = Set.of("checkRoom", "erase", "rotateKey");
 
     private static final Set<String> MEMBERSHIP = Set.of("addMember", "removeMember");
 
@@ -98,9 +97,10 @@ final class TrialServer implements AutoCloseable {
                     if (thrown != null && method.getName().equals("status")) {
                         return new NodeStatus(state(thrown), "it was told to fail");
                     }
-                    if (thrown != null
-                            && (writesOnly ? writes(method.getName()) : fails(method.getName(), thrown))) {
-                        throw writesOnly && method.getName().equals("database") ? new UncheckedIOException((IOException) thrown) : thrown;
+                    if (thrown != null && (writesOnly ? writes(method.getName()) : fails(method.getName(), thrown))) {
+                        throw writesOnly && method.getName().equals("database")
+                                ? new UncheckedIOException((IOException) thrown)
+                                : thrown;
                     }
                     if (changesMembers && MEMBERSHIP.contains(method.getName())) {
                         return null;
@@ -146,7 +146,9 @@ final class TrialServer implements AutoCloseable {
     /** Deleting an index needs no room, so its only call is for the database. */
     private static boolean writes(String method) {
         return WRITES.contains(method)
-                || StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("define")));
+                || StackWalker.getInstance()
+                        .walk(frames ->
+                                frames.anyMatch(frame -> frame.getMethodName().equals("define")));
     }
 
     private static boolean fails(String method, Throwable thrown) {

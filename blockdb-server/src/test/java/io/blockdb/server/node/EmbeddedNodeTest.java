@@ -74,7 +74,9 @@ class EmbeddedNodeTest {
 
     private Commit put(String key) throws IOException {
         try {
-            return node.store().write(new WriteBatch().put(bytes(key), bytes("value of " + key)), Runnable::run).thenApply(Written::commit)
+            return node.store()
+                    .write(new WriteBatch().put(bytes(key), bytes("value of " + key)), Runnable::run)
+                    .thenApply(Written::commit)
                     .join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof IOException cause) {
@@ -360,7 +362,8 @@ class EmbeddedNodeTest {
         await(State.DISK_FULL);
         CompletionException refused = assertThrows(CompletionException.class, () -> {
             for (int i = 0; i < 20; i++) {
-                node.store().write(new WriteBatch().put(bytes("k" + i), new byte[1 << 20]), Runnable::run)
+                node.store()
+                        .write(new WriteBatch().put(bytes("k" + i), new byte[1 << 20]), Runnable::run)
                         .join();
             }
         });

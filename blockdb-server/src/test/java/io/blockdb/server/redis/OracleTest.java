@@ -32,8 +32,22 @@ class OracleTest {
     private static final List<String> NUMBERS =
             List.of("1", "-1", "0", "10", "100", "5000", "x", "", "9223372036854775807", "-9223372036854775808", "+1");
     private static final List<String> PLACES = List.of("0", "1", "3", "30", "-1", "-2", "-30", "x");
-    private static final List<String> PATTERNS =
-            List.of("*", "key:*", "key:?", "[a-c]", "[^a-c]*", "\\[x\\]", "?", "a*b", "key:[12", "*1", "", "**e*:[2-1]", "[^]", "[\\[]*", "k\\ey*");
+    private static final List<String> PATTERNS = List.of(
+            "*",
+            "key:*",
+            "key:?",
+            "[a-c]",
+            "[^a-c]*",
+            "\\[x\\]",
+            "?",
+            "a*b",
+            "key:[12",
+            "*1",
+            "",
+            "**e*:[2-1]",
+            "[^]",
+            "[\\[]*",
+            "k\\ey*");
 
     private static final Pattern TIME = Pattern.compile("(?<=:)[0-9]{6,13}\\b");
 
@@ -178,12 +192,22 @@ class OracleTest {
             case 32 -> words.addAll(List.of("SETRANGE", key(), any(PLACES), any(VALUES)));
             case 33 -> words.addAll(List.of("MSETNX", key(), any(VALUES), key(), any(VALUES)));
             case 34 -> words.addAll(List.of(any(List.of("RENAME", "RENAMENX", "COPY")), key(), key()));
-            case 35 -> words.addAll(List.of("COPY", key(), key(), any(List.of("DB", "db", "REPLACE")), any(List.of("0", "1", "16", "x", "REPLACE"))));
+            case 35 ->
+                words.addAll(List.of(
+                        "COPY",
+                        key(),
+                        key(),
+                        any(List.of("DB", "db", "REPLACE")),
+                        any(List.of("0", "1", "16", "x", "REPLACE"))));
             case 36 -> words.addAll(List.of("GETEX", key(), any(List.of("EX", "px", "NX", "PERSIST")), seconds()));
             case 37 -> words.addAll(List.of("GETEX", key(), any(List.of("PERSIST", "KEEPTTL", "EX"))));
             case 38 -> words.addAll(List.of(any(List.of("EXPIRETIME", "PEXPIRETIME", "GETEX")), key()));
             // Binary fractions, because Redis rounds others. No other command changes this key.
-            case 39 -> words.addAll(List.of("INCRBYFLOAT", "sum", any(List.of("0.5", "-1.25", "3e2", "+7.", "inf", "nan", " 1", "", "1x"))));
+            case 39 ->
+                words.addAll(List.of(
+                        "INCRBYFLOAT",
+                        "sum",
+                        any(List.of("0.5", "-1.25", "3e2", "+7.", "inf", "nan", " 1", "", "1x"))));
             default ->
                 words.addAll(any(List.of(
                         List.of("GET"),

@@ -43,8 +43,14 @@ class RedisLimitsTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        ServerConfig config = ServerConfig.of(Map.of("redis.port", "" + Ports.reserve(), "server.request_timeout", "2"));
-        node = EmbeddedNode.start(directory, Options.defaults(), "only", "127.0.0.1:0", config.database().diskWatermark());
+        ServerConfig config =
+                ServerConfig.of(Map.of("redis.port", "" + Ports.reserve(), "server.request_timeout", "2"));
+        node = EmbeddedNode.start(
+                directory,
+                Options.defaults(),
+                "only",
+                "127.0.0.1:0",
+                config.database().diskWatermark());
         node.awaitOpen();
         metrics = new Metrics(node, new Timings(), new Warnings(), "0");
         Gate gate = new Gate(config.auth(), node, Clocks.calendar());
@@ -160,9 +166,11 @@ class RedisLimitsTest {
     void matchingAsksWhetherItMayGoOn() {
         Glob pattern = new Glob(RespClient.latin("*" + "a".repeat(30_000) + "b"));
         byte[] text = RespClient.latin("a".repeat(60_000));
-        assertThrows(CommandException.class, () -> pattern.matches(text, steps -> {
-            assertTrue(steps < 10_000, steps + " steps at once");
-            throw CommandException.syntax();
-        }));
+        assertThrows(
+                CommandException.class,
+                () -> pattern.matches(text, steps -> {
+                    assertTrue(steps < 10_000, steps + " steps at once");
+                    throw CommandException.syntax();
+                }));
     }
 }

@@ -95,7 +95,9 @@ class RedisRightsTest {
     void start(@TempDir Path directory) throws IOException {
         try (BlockDb db = BlockDb.open(directory, Options.defaults())) {
             Principal admin = db.principals().add("admin", List.of(Grant.of(Role.ADMIN)), "");
-            tokens.put("admin", db.principals().createToken(admin.id(), "", 0, "").text().reveal());
+            tokens.put(
+                    "admin",
+                    db.principals().createToken(admin.id(), "", 0, "").text().reveal());
         }
         Map<String, String> settings = new HashMap<>(settings());
         settings.put("auth.enabled", "true");
@@ -119,7 +121,12 @@ class RedisRightsTest {
     }
 
     private String asAdmin(String method, String path, String json) throws IOException {
-        return server.http(method, "/api/v1/auth/" + path, json.replace('\'', '"'), "Authorization", "Bearer " + tokens.get("admin"));
+        return server.http(
+                method,
+                "/api/v1/auth/" + path,
+                json.replace('\'', '"'),
+                "Authorization",
+                "Bearer " + tokens.get("admin"));
     }
 
     private static String field(String name, String json) {
@@ -247,7 +254,8 @@ class RedisRightsTest {
                 RespClient admin = connect("admin")) {
             assertEquals("+OK", admin.say("SET k 1"));
             assertEquals("+OK +OK", other.say("SELECT 5", "SET own 1"));
-            for (String command : List.of("PSUBSCRIBE *", "PUBLISH c m", "PUBSUB CHANNELS", "COPY own k DB 0 REPLACE")) {
+            for (String command :
+                    List.of("PSUBSCRIBE *", "PUBLISH c m", "PUBSUB CHANNELS", "COPY own k DB 0 REPLACE")) {
                 assertTrue(isRefusal(other.say(command)), command);
             }
             assertEquals("\"# Keyspace\r\ndb5:keys=1,expires=0,avg_ttl=0\r\n\"", other.say("INFO keyspace"));

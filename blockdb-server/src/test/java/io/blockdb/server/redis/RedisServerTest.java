@@ -231,7 +231,12 @@ class RedisServerTest {
                 other.send("SET", "brief-of-other", "1", "PX", "1");
                 assertEquals(
                         "+OK +OK +OK +OK +OK",
-                        client.say("SET brief 1 PX 1", "SET " + key + " 1", "SET " + key + " 2", "PSETEX brief 1 2", "SET " + key + " 3"));
+                        client.say(
+                                "SET brief 1 PX 1",
+                                "SET " + key + " 1",
+                                "SET " + key + " 2",
+                                "PSETEX brief 1 2",
+                                "SET " + key + " 3"));
                 assertEquals("+OK", other.reply());
                 assertEquals("1 2 3", history(client, key));
             }
@@ -259,7 +264,15 @@ class RedisServerTest {
                     client.say("MGET a f g", "MSETNX g 7 f 0", "MSETNX g 7 h 8", "RENAME h i", "COPY i j DB 5"));
             assertEquals(
                     "+OK +OK +QUEUED +QUEUED +QUEUED +QUEUED +QUEUED [:2, :2, \"x\", :7, [\"2\", nil]]",
-                    client.say("WATCH a b c d", "MULTI", "DEL e f h", "INCR a", "ECHO x", "APPEND b 000000", "MGET a e", "EXEC"));
+                    client.say(
+                            "WATCH a b c d",
+                            "MULTI",
+                            "DEL e f h",
+                            "INCR a",
+                            "ECHO x",
+                            "APPEND b 000000",
+                            "MGET a e",
+                            "EXEC"));
             assertEquals("+OK", client.say("WATCH a b c d"));
             assertEquals("+OK +OK +OK \"8\"", other.say("SELECT 4", "SET d 0", "SELECT 5", "GET j"));
             assertEquals("+OK +QUEUED nil \"2\" :6", client.say("MULTI", "SET a lost", "EXEC", "GET a", "DBSIZE"));
@@ -270,7 +283,8 @@ class RedisServerTest {
     void aScanVisitsEveryKeyOnce() throws IOException {
         try (RespClient client = server.connect()) {
             List<String> keys = IntStream.range(10, 40).mapToObj(i -> "k" + i).toList();
-            assertEquals("+OK +OK :1", client.say("SELECT 6", "MSET " + String.join(" v ", keys) + " v", "EXPIRE k10 5000"));
+            assertEquals(
+                    "+OK +OK :1", client.say("SELECT 6", "MSET " + String.join(" v ", keys) + " v", "EXPIRE k10 5000"));
             List<String> found = new ArrayList<>();
             Set<Long> shards = new HashSet<>();
             long cursor = 0;
@@ -292,7 +306,9 @@ class RedisServerTest {
         try (RespClient client = server.connect()) {
             String keys = IntStream.range(0, 10_001).mapToObj(i -> "many" + i).collect(Collectors.joining(" "));
             assertTrue(client.say("MSET " + keys.replace(" ", " v ") + " v").startsWith("-ERR at most 10000 keys"));
-            assertEquals("+OK :3 :0", client.say("MSET many0 v many5000 v many10000 v", "DEL " + keys, "EXISTS many0 many10000"));
+            assertEquals(
+                    "+OK :3 :0",
+                    client.say("MSET many0 v many5000 v many10000 v", "DEL " + keys, "EXISTS many0 many10000"));
         }
     }
 
@@ -301,7 +317,12 @@ class RedisServerTest {
         try (RespClient client = server.connect()) {
             assertEquals(
                     "+OK :9007199254740 :1 \"v\" :9007199254740",
-                    client.say("SET far v EX 9999999999", "PEXPIRETIME far", "PEXPIREAT far " + Long.MAX_VALUE, "GETEX far EXAT 99999999999", "PEXPIRETIME far"));
+                    client.say(
+                            "SET far v EX 9999999999",
+                            "PEXPIRETIME far",
+                            "PEXPIREAT far " + Long.MAX_VALUE,
+                            "GETEX far EXAT 99999999999",
+                            "PEXPIRETIME far"));
         }
     }
 
@@ -310,7 +331,11 @@ class RedisServerTest {
         try (RespClient client = server.connect()) {
             assertEquals(
                     "\"1000000.1\" \"1000000.2\" \"0\" -ERR value is not a valid float",
-                    client.say("INCRBYFLOAT sum 1000000.10", "INCRBYFLOAT sum .1", "INCRBYFLOAT sum -1.0000002e6", "INCRBYFLOAT sum 1e999999999"));
+                    client.say(
+                            "INCRBYFLOAT sum 1000000.10",
+                            "INCRBYFLOAT sum .1",
+                            "INCRBYFLOAT sum -1.0000002e6",
+                            "INCRBYFLOAT sum 1e999999999"));
         }
     }
 
@@ -318,11 +343,23 @@ class RedisServerTest {
     void anErasureReachesTheCopiesThatExpireMade() throws IOException {
         String secret = "born-on-the-third-of-May";
         try (RespClient client = server.connect()) {
-            client.say("SET person before EX 1000", "SET person " + secret, "EXPIRE person 1000", "PERSIST person", "GETEX person EX 2000", "SET person after KEEPTTL");
+            client.say(
+                    "SET person before EX 1000",
+                    "SET person " + secret,
+                    "EXPIRE person 1000",
+                    "PERSIST person",
+                    "GETEX person EX 2000",
+                    "SET person after KEEPTTL");
             String[] revisions = client.say("BLOCKDB.HISTORY person").split("\"sequence\", :");
             String third = revisions[3].split(",")[0];
-            assertEquals(3, client.say("BLOCKDB.HISTORY person FROM " + third + " COUNT 2").split("sequence").length);
-            post("/api/v1/erase", "{\"table\":\"redis\",\"key\":\"person\",\"reason\":\"asked\",\"sequence_number\":" + third + "}");
+            assertEquals(
+                    3,
+                    client.say("BLOCKDB.HISTORY person FROM " + third + " COUNT 2")
+                            .split("sequence")
+                            .length);
+            post(
+                    "/api/v1/erase",
+                    "{\"table\":\"redis\",\"key\":\"person\",\"reason\":\"asked\",\"sequence_number\":" + third + "}");
             assertEquals("before - - - - after", history(client, "person"));
             assertEquals(List.of(), Directories.filesWith(directory, secret));
         }

@@ -20,7 +20,6 @@ import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import java.io.IOException;
-import org.junit.jupiter.api.function.Executable;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,6 +28,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What transactions keep is counted before they keep it, and given back at their end. */
@@ -61,8 +61,12 @@ class OpenTransactionsTest {
 
     private void read(String id, int number, int length) throws IOException {
         byte[] key = ByteBuffer.allocate(length).putInt(number).array();
-        assertEquals(true, Task.await(transactions.inside(
-                guard, id, transaction -> Task.now(() -> transaction.get(TableName.DEFAULT, key, Detail.VALUE) == null))));
+        assertEquals(
+                true,
+                Task.await(transactions.inside(
+                        guard,
+                        id,
+                        transaction -> Task.now(() -> transaction.get(TableName.DEFAULT, key, Detail.VALUE) == null))));
     }
 
     @Test
@@ -73,7 +77,9 @@ class OpenTransactionsTest {
         }
         long taken = memory.taken();
 
-        assertEquals(ErrorCode.TOO_LARGE, assertThrows(StoreException.class, () -> read(id, 100, 8)).code());
+        assertEquals(
+                ErrorCode.TOO_LARGE,
+                assertThrows(StoreException.class, () -> read(id, 100, 8)).code());
 
         assertEquals(taken, memory.taken());
         assertTrue(Task.await(transactions.commit(guard, id)).committed());

@@ -43,7 +43,8 @@ public final class EntryJson {
     }
 
     /** Writes a field of bytes, which may be null. */
-    public static void bytes(JsonGenerator json, String name, byte @Nullable [] bytes, ByteText shown) throws IOException {
+    public static void bytes(JsonGenerator json, String name, byte @Nullable [] bytes, ByteText shown)
+            throws IOException {
         json.writeFieldName(name);
         if (bytes == null) {
             json.writeNull();

@@ -23,7 +23,6 @@ public final class JsonBody {
 
     private JsonBody() {}
 
-
     /**
      * Reads a body. A missing one counts as an empty object.
      *

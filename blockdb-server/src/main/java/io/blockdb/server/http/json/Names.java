@@ -42,7 +42,6 @@ public final class Names {
         }
     }
 
-
     /** The table of that name, which must not be one of BlockDB's own. */
     public static TableName clientTable(@Nullable String text) {
         TableName name = table(text);

@@ -28,10 +28,8 @@ public final class Shown {
                 shown.appendCodePoint(c);
             }
         });
-        return text.codePointCount(0, text.length()) > most ? shown.append('…').toString()
-                : shown.toString();
+        return text.codePointCount(0, text.length()) > most ? shown.append('…').toString() : shown.toString();
     }
-
 
     /** Formats a key. */
     public static String key(byte[] key) {

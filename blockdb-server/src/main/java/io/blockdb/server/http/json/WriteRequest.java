@@ -45,7 +45,7 @@ public record WriteRequest(List<Write> operations) {
             long expiresAt,
             @Nullable Condition condition) {
         /** The same operation with the condition of a header, if there is one. */
-    public     Write with(@Nullable Condition header) {
+        public Write with(@Nullable Condition header) {
             if (header != null && condition != null) {
                 throw Problem.invalid("a condition in a header cannot be combined with if_sequence or if_absent");
             }

@@ -46,11 +46,13 @@ public record Api(
      * @param more further routes
      */
     public HttpServer server(@Nullable Certificates certificates, List<Route> more) {
-        return new HttpServer(config, certificates, node, gate, memory, monitoring.metrics(), answers -> site(answers, more));
+        return new HttpServer(
+                config, certificates, node, gate, memory, monitoring.metrics(), answers -> site(answers, more));
     }
 
     private HttpServer.Site site(Executor answers, List<Route> more) {
-        Ledgers ledgers = Ledgers.of(node, clock, monitoring.warnings(), config.database().backupDir());
+        Ledgers ledgers =
+                Ledgers.of(node, clock, monitoring.warnings(), config.database().backupDir());
         Duration timeout = config.server().requestTimeout();
         Relay relay = new Relay(ledgers.holders());
         Targets targets = new Targets(ledgers.holders(), relay);

@@ -33,8 +33,6 @@ import org.jspecify.annotations.Nullable;
  */
 record AuthResource(Gate gate) {
 
-
-
     List<Route> routes() {
         String principals = "/api/v1/auth/principals";
         return List.of(

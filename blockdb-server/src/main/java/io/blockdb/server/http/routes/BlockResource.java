@@ -92,7 +92,8 @@ record BlockResource(Targets targets, Reading reading, Blocks blocks) {
         json.writeBinary(header.encode());
     }
 
-    private static void entry(JsonGenerator json, long sequence, Blocks.Leaf entry, ByteText encoding) throws IOException {
+    private static void entry(JsonGenerator json, long sequence, Blocks.Leaf entry, ByteText encoding)
+            throws IOException {
         EntryLeaf leaf = entry.parsed();
         ByteText shown = encoding.able(leaf.key(), entry.value());
         json.writeStartObject();

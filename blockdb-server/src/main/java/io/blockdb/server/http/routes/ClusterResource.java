@@ -29,7 +29,6 @@ import java.util.List;
  */
 record ClusterResource(Node node, Members members) {
 
-
     List<Route> routes() {
         return List.of(
                 new Route(HandlerType.GET, "/cluster/status", Access.OPEN, this::status),
@@ -50,8 +49,6 @@ record ClusterResource(Node node, Members members) {
             }
         });
     }
-
-
 
     private void balance(Context ctx) throws IOException {
         List<Members.Step> moves = members.plan();

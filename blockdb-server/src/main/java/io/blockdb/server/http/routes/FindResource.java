@@ -84,7 +84,8 @@ record FindResource(Targets targets, Reading reading, Duration timeout) {
     }
 
     /** Writes the entries of a page. Returns the position where the next page begins, or null. */
-    private byte @Nullable [] list(JsonGenerator json, Matches found, Detail detail, ByteText encoding) throws IOException {
+    private byte @Nullable [] list(JsonGenerator json, Matches found, Detail detail, ByteText encoding)
+            throws IOException {
         List<Matches.Hit> hits = found.hits();
         json.writeArrayFieldStart("entries");
         int shown = 0;

@@ -26,8 +26,6 @@ import org.jspecify.annotations.Nullable;
 record HealthResource(Node node, Monitoring monitoring, Reports reports) {
     private static final Duration SHARD_PATIENCE = Duration.ofSeconds(1);
 
-
-
     List<Route> routes() {
         return List.of(
                 new Route(HandlerType.GET, "/health", Access.OPEN, this::health),
@@ -57,7 +55,6 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports) {
         }
         Replies.success(ctx, json -> json.writeStringField("status", "ready"));
     }
-
 
     private void health(Context ctx) {
         Survey survey = reports.survey(monitoring.metrics().stats(), SHARD_PATIENCE);
@@ -101,7 +98,6 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports) {
         String problem = stats == null ? null : stats.signingProblem();
         return problem != null && status.healthy() ? new NodeStatus(status.state(), problem) : status;
     }
-
 
     private static String state(NodeStatus status) {
         return status.state().name().toLowerCase(Locale.ROOT);

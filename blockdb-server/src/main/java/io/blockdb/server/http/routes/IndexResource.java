@@ -35,10 +35,14 @@ record IndexResource(Targets targets, Reading reading, Reports reports) {
 
     private void list(Context ctx, Target target) throws IOException {
         Target first = new Target(target.guard(), target.shard(), false);
-        reading.at(ctx, first, Reading.current(ctx), current -> Replies.success(ctx, json -> {
-            json.writeStringField("ledger_id", target.ledger());
-            Records.field(json, "indexes", reports.indexes(target));
-        }));
+        reading.at(
+                ctx,
+                first,
+                Reading.current(ctx),
+                current -> Replies.success(ctx, json -> {
+                    json.writeStringField("ledger_id", target.ledger());
+                    Records.field(json, "indexes", reports.indexes(target));
+                }));
     }
 
     private static void create(Context ctx) throws IOException {
@@ -46,8 +50,8 @@ record IndexResource(Targets targets, Reading reading, Reports reports) {
         JsonBody body = Asked.body(ctx, "table", "name", "fields", "unique");
         TableName table = Names.clientTable(body.needed("table"));
         String name = body.needed("name");
-        Commit commit =
-                store.define(new Operation.CreateIndex(table, name, body.needed("fields"), body.truth("unique", false)), "");
+        Commit commit = store.define(
+                new Operation.CreateIndex(table, name, body.needed("fields"), body.truth("unique", false)), "");
         answer(ctx.status(commit.existing() ? 200 : 201), table, name, commit);
     }
 

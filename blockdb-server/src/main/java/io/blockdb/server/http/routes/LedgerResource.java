@@ -46,7 +46,11 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
                 new Route(HandlerType.GET, "/api/v1/tx/{tx_id}/receipt", Access.READ, this::bundle),
                 new Route(HandlerType.GET, PATH + "/receipt", Access.READ, targets.ledger(this::receiptBySequence)),
                 new Route(
-                        HandlerType.GET, PATH + "/checkpoint", Access.READ, List.of(Negotiation.TEXT), targets.ledger(this::checkpoint)),
+                        HandlerType.GET,
+                        PATH + "/checkpoint",
+                        Access.READ,
+                        List.of(Negotiation.TEXT),
+                        targets.ledger(this::checkpoint)),
                 new Route(HandlerType.GET, PATH + "/checkpoints", Access.READ, this::checkpoints),
                 new Route(HandlerType.GET, PATH + "/consistency", Access.READ, targets.ledger(this::consistency)),
                 new Route(
@@ -55,7 +59,11 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
                         Access.READ,
                         List.of(Negotiation.TEXT, Negotiation.JSON),
                         targets.ledger(this::keys)),
-                new Route(HandlerType.POST, PATH + "/keys/rotate", Access.ADMIN, Body.small(targets.ledger(this::rotate))));
+                new Route(
+                        HandlerType.POST,
+                        PATH + "/keys/rotate",
+                        Access.ADMIN,
+                        Body.small(targets.ledger(this::rotate))));
     }
 
     private void receipt(Context ctx, Target target) throws IOException {
@@ -78,7 +86,10 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
     private void receiptBySequence(Context ctx, Target target) throws IOException {
         long sequence = needed(ctx, "sequence", "name the entry's sequence number");
         RequestMemory.of(ctx).awaitTurn();
-        Replies.bytes(ctx, Negotiation.JSON, proofs.receipt(target, sequence, Asked.truth(ctx, "cosigned")).toJsonBytes());
+        Replies.bytes(
+                ctx,
+                Negotiation.JSON,
+                proofs.receipt(target, sequence, Asked.truth(ctx, "cosigned")).toJsonBytes());
     }
 
     private static long needed(Context ctx, String name, String advice) {
@@ -123,7 +134,8 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
     private void keys(Context ctx, Target target) throws IOException {
         List<LedgerKey> keys = proofs.keys(target);
         if (!Negotiation.prefersJson(ctx)) {
-            ctx.contentType(NOTE_TYPE).result(keys.stream().map(key -> key.key() + "\n").collect(Collectors.joining()));
+            ctx.contentType(NOTE_TYPE)
+                    .result(keys.stream().map(key -> key.key() + "\n").collect(Collectors.joining()));
             return;
         }
         Replies.success(ctx, json -> {

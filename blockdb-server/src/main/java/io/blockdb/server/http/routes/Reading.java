@@ -76,7 +76,8 @@ final class Reading {
 
     /** The most entries of a page. */
     int limit(Context ctx) {
-        return (int) Asked.number(ctx, "limit", 1, limits.pageEntries(), Math.min(ENTRIES_BY_DEFAULT, limits.pageEntries()));
+        return (int)
+                Asked.number(ctx, "limit", 1, limits.pageEntries(), Math.min(ENTRIES_BY_DEFAULT, limits.pageEntries()));
     }
 
     /** How much of each entry a listing shows. */
@@ -96,12 +97,14 @@ final class Reading {
         String text = ctx.queryParam("consistency");
         long lag = Asked.number(ctx, "max_lag_ms", 0, LAG_MILLIS_MAX, LAG_MILLIS);
         for (Consistency each : Consistency.values()) {
-            if (text == null ? each == Consistency.LINEARIZABLE : each.toString().equals(text)) {
+            if (text == null
+                    ? each == Consistency.LINEARIZABLE
+                    : each.toString().equals(text)) {
                 return At.NOW.consistency(each, lag).announcing(RequestMemory.of(ctx)::countValue);
             }
         }
-        throw Problem.invalid(
-                "consistency must be one of " + List.of(Consistency.values()) + ", is '" + Shown.text(String.valueOf(text)) + "'");
+        throw Problem.invalid("consistency must be one of " + List.of(Consistency.values()) + ", is '"
+                + Shown.text(String.valueOf(text)) + "'");
     }
 
     /** @param oneKey whether one key is read, for which one height is enough */
@@ -139,7 +142,8 @@ final class Reading {
             at(ctx, target, asked(ctx, target, false), moment -> read.with(new Page(moment, ledger, null)));
             return;
         }
-        PageCursor.Resumed cursor = PageCursor.resume(text, ledger, target.store().ledgers().size());
+        PageCursor.Resumed cursor =
+                PageCursor.resume(text, ledger, target.store().ledgers().size());
         CompletableFuture<Moment> moment = target.store()
                 .read(current(ctx).cut(cursor.cut()))
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(

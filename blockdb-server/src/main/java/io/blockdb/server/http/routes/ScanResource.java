@@ -81,10 +81,13 @@ record ScanResource(Targets targets, Reading reading) {
     }
 
     /** Writes a page. Returns the first key of the next page, or null. */
-    private byte @Nullable [] list(JsonGenerator json, Entries entries, Scan scan, ByteText encoding) throws IOException {
+    private byte @Nullable [] list(JsonGenerator json, Entries entries, Scan scan, ByteText encoding)
+            throws IOException {
         json.writeArrayFieldStart("entries");
         boolean more = entries.next();
-        for (long count = 0, bytes = 0; more && count < scan.expected() && bytes < reading.limits().pageSize(); count++) {
+        for (long count = 0, bytes = 0;
+                more && count < scan.expected() && bytes < reading.limits().pageSize();
+                count++) {
             bytes += scan.detail() == Detail.KEY
                     ? EntryJson.listed(json, entries.key(), entries.sequence(), encoding)
                     : EntryJson.listed(json, entries.entry(), encoding);

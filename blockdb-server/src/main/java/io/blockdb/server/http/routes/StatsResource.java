@@ -31,8 +31,6 @@ import java.util.Objects;
 record StatsResource(Node node, Monitoring monitoring, Reports reports) {
     private static final Duration SHARD_PATIENCE = Duration.ofSeconds(5);
 
-
-
     List<Route> routes() {
         return List.of(
                 new Route(HandlerType.GET, "/stats", Access.READ, this::stats),
@@ -44,7 +42,6 @@ record StatsResource(Node node, Monitoring monitoring, Reports reports) {
         // If there are none yet, the node's exception says why.
         return reports.survey(stats == null ? node.stats() : stats, SHARD_PATIENCE);
     }
-
 
     private void stats(Context ctx) throws IOException {
         Survey survey = survey();
@@ -129,5 +126,4 @@ record StatsResource(Node node, Monitoring monitoring, Reports reports) {
             }
         });
     }
-
 }

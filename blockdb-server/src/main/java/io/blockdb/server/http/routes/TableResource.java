@@ -41,23 +41,27 @@ record TableResource(Targets targets, Reading reading) {
 
     private void list(Context ctx, Target target) throws IOException {
         boolean sizes = Asked.truth(ctx, "sizes");
-        reading.page(ctx, target, page -> Replies.success(ctx, json -> {
-            page.writeHead(json);
-            json.writeNumberField("entries", page.moment().entries());
-            json.writeArrayFieldStart("tables");
-            for (Moment.Table table : page.moment().tables(sizes)) {
-                TableInfo info = table.info();
-                json.writeStartObject();
-                table(json, info.name(), info.policy(), info.erasable());
-                json.writeBooleanField("declared", info.declared());
-                if (table.size() != null) {
-                    json.writeNumberField("entries", table.size().entries());
-                    json.writeBooleanField("entries_estimated", table.size().estimated());
-                }
-                json.writeEndObject();
-            }
-            json.writeEndArray();
-        }));
+        reading.page(
+                ctx,
+                target,
+                page -> Replies.success(ctx, json -> {
+                    page.writeHead(json);
+                    json.writeNumberField("entries", page.moment().entries());
+                    json.writeArrayFieldStart("tables");
+                    for (Moment.Table table : page.moment().tables(sizes)) {
+                        TableInfo info = table.info();
+                        json.writeStartObject();
+                        table(json, info.name(), info.policy(), info.erasable());
+                        json.writeBooleanField("declared", info.declared());
+                        if (table.size() != null) {
+                            json.writeNumberField("entries", table.size().entries());
+                            json.writeBooleanField(
+                                    "entries_estimated", table.size().estimated());
+                        }
+                        json.writeEndObject();
+                    }
+                    json.writeEndArray();
+                }));
     }
 
     private static void table(JsonGenerator json, TableName name, TablePolicy policy, boolean erasable)

@@ -73,7 +73,8 @@ public final class TableRoutes {
                 new Route(HandlerType.GET, TablePaths.KEY, Access.READ, targets.key(this::get)),
                 new Route(HandlerType.GET, TablePaths.STORE, Access.READ, targets.all(this::store)),
                 new Route(HandlerType.GET, TablePaths.KEYS, Access.READ, targets.all(this::keys)),
-                new Route(HandlerType.POST, TablePaths.KEYS, Access.READ, Body.first(limits, targets.all(this::values))));
+                new Route(
+                        HandlerType.POST, TablePaths.KEYS, Access.READ, Body.first(limits, targets.all(this::values))));
     }
 
     private void put(Context ctx) throws IOException {
@@ -97,12 +98,15 @@ public final class TableRoutes {
     }
 
     private void write(Context ctx, Write write) throws IOException {
-        writes.commit(ctx, List.of(write), 200, written -> Json.object(json -> EntryJson.commit(json, written.commit())));
+        writes.commit(
+                ctx, List.of(write), 200, written -> Json.object(json -> EntryJson.commit(json, written.commit())));
     }
 
     /** Whether a table was created or has entries. */
     private boolean exists(GuardedStore store, TableName table) throws IOException {
-        if (table.equals(TableName.DEFAULT) || used.contains(table) || store.table(table).declared()) {
+        if (table.equals(TableName.DEFAULT)
+                || used.contains(table)
+                || store.table(table).declared()) {
             return true;
         }
         boolean found = Task.await(store.read(At.NOW)).tables(false).stream()
@@ -143,8 +147,11 @@ public final class TableRoutes {
     private void store(Context ctx, Target target) throws IOException {
         ByteText encoding = Asked.encoding(ctx);
         Item item = (json, entries) -> write(json, encoding, entries.entry().revision());
-        reading.at(ctx, target, Reading.current(ctx), moment ->
-                LongJson.object(ctx, new Listing(moment, Asked.table(ctx), Detail.VALUE, item)));
+        reading.at(
+                ctx,
+                target,
+                Reading.current(ctx),
+                moment -> LongJson.object(ctx, new Listing(moment, Asked.table(ctx), Detail.VALUE, item)));
     }
 
     private void keys(Context ctx, Target target) throws IOException {
@@ -153,8 +160,11 @@ public final class TableRoutes {
             check(encoding, entries.key(), null);
             encoding.write(json, entries.key());
         };
-        reading.at(ctx, target, Reading.current(ctx), moment ->
-                LongJson.array(ctx, new Listing(moment, Asked.table(ctx), Detail.KEY, item)));
+        reading.at(
+                ctx,
+                target,
+                Reading.current(ctx),
+                moment -> LongJson.array(ctx, new Listing(moment, Asked.table(ctx), Detail.KEY, item)));
     }
 
     private void values(Context ctx, Target target) throws IOException {
@@ -164,15 +174,19 @@ public final class TableRoutes {
                 .map(key -> Names.checkedKey(encoding.decode("a key", key), "a key"))
                 .toList();
         Iterator<byte[]> keys = asked.iterator();
-        reading.at(ctx, target, Reading.current(ctx).only(table, asked), moment -> LongJson.object(ctx, (json, full) -> {
-            while (keys.hasNext() && !full.getAsBoolean()) {
-                Entry entry = moment.get(table, keys.next(), Detail.VALUE);
-                if (entry != null) {
-                    write(json, encoding, entry.revision());
-                }
-            }
-            return keys.hasNext();
-        }));
+        reading.at(
+                ctx,
+                target,
+                Reading.current(ctx).only(table, asked),
+                moment -> LongJson.object(ctx, (json, full) -> {
+                    while (keys.hasNext() && !full.getAsBoolean()) {
+                        Entry entry = moment.get(table, keys.next(), Detail.VALUE);
+                        if (entry != null) {
+                            write(json, encoding, entry.revision());
+                        }
+                    }
+                    return keys.hasNext();
+                }));
     }
 
     /** Writes an entry as a field. An erased value is null. */
@@ -216,7 +230,8 @@ public final class TableRoutes {
 
         @Override
         public boolean write(JsonGenerator json, BooleanSupplier full) throws IOException {
-            try (Entries entries = moment.scan(new Scan(table, KeyRange.between(next, null), detail, false, false, expected))) {
+            try (Entries entries =
+                    moment.scan(new Scan(table, KeyRange.between(next, null), detail, false, false, expected))) {
                 boolean more = entries.next();
                 for (expected = 0; more && !full.getAsBoolean(); expected++) {
                     item.write(json, entries);

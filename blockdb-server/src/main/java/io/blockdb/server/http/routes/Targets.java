@@ -47,7 +47,10 @@ final class Targets {
     Handler all(Action action) {
         return ctx -> run(
                 ctx,
-                new Target(Asked.guard(ctx), named(ctx), ctx.queryParam("ledger") == null && !Asked.table(ctx).isSystem()),
+                new Target(
+                        Asked.guard(ctx),
+                        named(ctx),
+                        ctx.queryParam("ledger") == null && !Asked.table(ctx).isSystem()),
                 action);
     }
 
@@ -62,7 +65,9 @@ final class Targets {
         int named = named(ctx);
         int shard = table.isSystem() ? named : guard.store().shardOf(table, key);
         if (shard != named && ctx.queryParam("ledger") != null) {
-            throw noSuchLedger(ctx, "for this key: it belongs to " + guard.store().ledgers().get(shard));
+            throw noSuchLedger(
+                    ctx,
+                    "for this key: it belongs to " + guard.store().ledgers().get(shard));
         }
         run(ctx, new Target(guard, shard, !table.isSystem()), action);
     }
@@ -81,7 +86,9 @@ final class Targets {
         if (!ids.contains(ledger)) {
             throw noSuchLedger(
                     ctx,
-                    ids.size() == 1 ? "on this server: it keeps " + ids.get(0) : "in this cluster: see /api/v1/ledger/checkpoints");
+                    ids.size() == 1
+                            ? "on this server: it keeps " + ids.get(0)
+                            : "in this cluster: see /api/v1/ledger/checkpoints");
         }
         return ids.indexOf(ledger);
     }

@@ -31,8 +31,6 @@ record TokenResource(Gate gate, InstantSource clock) {
     private static final long LIFETIME_SECONDS_MAX = 100L * 365 * 24 * 60 * 60;
     private static final String PATH = "/api/v1/auth/tokens";
 
-
-
     List<Route> routes() {
         return List.of(
                 new Route(HandlerType.GET, PATH, Access.AUDIT, this::list),
@@ -73,7 +71,8 @@ record TokenResource(Gate gate, InstantSource clock) {
         }
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
         long expiresAt = lifetime == 0 ? 0 : now + lifetime * 1_000_000;
-        Principals.Issued issued = Asked.guard(ctx).principals().createToken(principal, label == null ? "" : label, expiresAt);
+        Principals.Issued issued =
+                Asked.guard(ctx).principals().createToken(principal, label == null ? "" : label, expiresAt);
         if (issued == null) {
             throw new Problem(Problem.Kind.NOT_FOUND, "there is no principal '" + Shown.text(principal) + "'");
         }
@@ -82,7 +81,6 @@ record TokenResource(Gate gate, InstantSource clock) {
             token(json, issued.token(), now);
         });
     }
-
 
     private void revoke(Context ctx) throws IOException {
         AuthResource.checkEnabled(gate);

@@ -131,7 +131,9 @@ record TransactionCalls(OpenTransactions transactions, String nodeId, ServerConf
         boolean locks = fields.truth("for_update", false);
         Executor threads = transactions.threads();
         return transaction -> Task.after(
-                locks ? transaction.lock(table, key, threads) : CompletableFuture.completedFuture(null), threads, () -> {
+                locks ? transaction.lock(table, key, threads) : CompletableFuture.completedFuture(null),
+                threads,
+                () -> {
                     Entry entry = transaction.get(table, key, detail);
                     byte[] unused = EntryJson.value(key, entry);
                     return done(json -> EntryJson.got(json, Objects.requireNonNull(entry), encoding));
@@ -154,7 +156,9 @@ record TransactionCalls(OpenTransactions transactions, String nodeId, ServerConf
         KeyRange range = Names.range(fields::text, encoding);
         String cursor = fields.text("cursor");
         String ledger = guard.store().ledgers().get(0);
-        KeyRange rest = cursor == null ? range : KeyRange.between(PageCursor.parse(cursor, ledger).key(), range.to());
+        KeyRange rest = cursor == null
+                ? range
+                : KeyRange.between(PageCursor.parse(cursor, ledger).key(), range.to());
         return transaction -> done(json -> {
             json.writeStringField("table", table.toString());
             json.writeStringField("ledger_id", ledger);
@@ -173,14 +177,19 @@ record TransactionCalls(OpenTransactions transactions, String nodeId, ServerConf
     }
 
     private Work<Answer> put(Guard guard, byte[] body) {
-        Write write = WriteRequest.put(body, new Defaults(null, null), limits).operations().get(0);
+        Write write = WriteRequest.put(body, new Defaults(null, null), limits)
+                .operations()
+                .get(0);
         if (write.condition() != null) {
             throw Problem.invalid("a transaction needs neither if_sequence nor if_absent: what it has read must not"
                     + " change before its commit");
         }
         return transaction -> {
             transaction.put(
-                    write.table(), write.key(), Objects.requireNonNull(write.value()), WriteResource.expiry(guard.store(), write));
+                    write.table(),
+                    write.key(),
+                    Objects.requireNonNull(write.value()),
+                    WriteResource.expiry(guard.store(), write));
             return written(write.table(), write.key(), write.encoding(), "Data will be stored at the commit");
         };
     }

@@ -50,7 +50,8 @@ final class TransactionResource {
         this.gate = gate;
         this.enabled = config.cluster().enableTransactions();
         this.limits = config.limits();
-        this.calls = new TransactionCalls(transactions, node.nodeId(), limits, config.cluster().transactionTimeout());
+        this.calls = new TransactionCalls(
+                transactions, node.nodeId(), limits, config.cluster().transactionTimeout());
         node.answerWith(this::answerMember);
     }
 
@@ -60,7 +61,8 @@ final class TransactionResource {
         routes.add(new Route(HandlerType.GET, PATH + "/{tx_id}", Access.WRITE, withoutBody(Action.STATE)));
         routes.add(new Route(HandlerType.GET, "/cluster/locks", Access.ADMIN, withoutBody(Action.LOCKS)));
         for (Action action : List.of(Action.GET, Action.SCAN, Action.PUT, Action.DELETE)) {
-            routes.add(new Route(HandlerType.POST, path("{tx_id}", action), Access.WRITE, Body.first(limits, withBody(action))));
+            routes.add(new Route(
+                    HandlerType.POST, path("{tx_id}", action), Access.WRITE, Body.first(limits, withBody(action))));
         }
         for (Action action : List.of(Action.COMMIT, Action.ROLLBACK)) {
             routes.add(new Route(HandlerType.POST, path("{tx_id}", action), Access.WRITE, withoutBody(action)));
@@ -92,7 +94,10 @@ final class TransactionResource {
             if (answer.retryAfterSeconds() > 0) {
                 ctx.header("Retry-After", Integer.toString(answer.retryAfterSeconds()));
             }
-            Replies.bytes(ctx.status(answer.status()), answer.status() < 400 ? Negotiation.JSON : Problems.TYPE, answer.body());
+            Replies.bytes(
+                    ctx.status(answer.status()),
+                    answer.status() < 400 ? Negotiation.JSON : Problems.TYPE,
+                    answer.body());
         });
     }
 
@@ -106,9 +111,11 @@ final class TransactionResource {
         if (holder.isEmpty() || holder.equals(node.nodeId())) {
             return calls.answer(guard, call);
         }
-        return guard.confirm(Consistency.LINEARIZABLE, 0).thenCompose(caller -> node.ask(holder, call.encode(caller))
-                .thenCompose(answer -> Task.now(() -> Answer.decode(answer)))
-                .exceptionallyCompose(failure -> ofLeader ? calls.answer(guard, call) : calls.answerForLost(guard, call)));
+        return guard.confirm(Consistency.LINEARIZABLE, 0)
+                .thenCompose(caller -> node.ask(holder, call.encode(caller))
+                        .thenCompose(answer -> Task.now(() -> Answer.decode(answer)))
+                        .exceptionallyCompose(
+                                failure -> ofLeader ? calls.answer(guard, call) : calls.answerForLost(guard, call)));
     }
 
     /** Answers a member that has passed on a request. */
@@ -116,8 +123,10 @@ final class TransactionResource {
         return Task.start(() -> {
             TransactionCall.Sent sent = TransactionCall.decode(question);
             TransactionCall call = sent.call();
-            RequestFacts facts = new RequestFacts(call.request(), "POST", path(call.id(), call.action()), "member", null);
-            Guard guard = gate.guard(facts, gate.passedOn(sent.principal()), calls.transactions().threads());
+            RequestFacts facts =
+                    new RequestFacts(call.request(), "POST", path(call.id(), call.action()), "member", null);
+            Guard guard = gate.guard(
+                    facts, gate.passedOn(sent.principal()), calls.transactions().threads());
             return calls.answer(guard, call)
                     .exceptionally(failure -> refusal(facts, sent.principal(), failure))
                     .thenApply(Answer::encode);

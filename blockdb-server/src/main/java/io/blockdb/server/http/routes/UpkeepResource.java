@@ -51,7 +51,8 @@ record UpkeepResource(Targets targets, Upkeep upkeep, Reports reports) {
     private void erase(Context asked) throws IOException {
         JsonBody body = Asked.body(asked, "table", "key", "encoding", "sequence_number", "reason", "wait_ms");
         TableName table = Names.table(body.text("table"));
-        byte[] key = Names.checkedKey(ByteText.named(body.text("encoding")).decode("key", body.needed("key")), "the key");
+        byte[] key =
+                Names.checkedKey(ByteText.named(body.text("encoding")).decode("key", body.needed("key")), "the key");
         String reason = body.needed("reason");
         long named = body.number("sequence_number", -1);
         long wait = body.number("wait_ms", ERASE_WAIT_MILLIS);
@@ -79,7 +80,8 @@ record UpkeepResource(Targets targets, Upkeep upkeep, Reports reports) {
             Records.field(json, "backups", erased.copies().backups());
             if (!erased.members().isEmpty()) {
                 json.writeBooleanField(
-                        "erased_everywhere", erased.members().stream().allMatch(each -> each.overwritten() && each.logPurged()));
+                        "erased_everywhere",
+                        erased.members().stream().allMatch(each -> each.overwritten() && each.logPurged()));
                 Records.field(json, "members", erased.members());
             }
         });
@@ -105,7 +107,8 @@ record UpkeepResource(Targets targets, Upkeep upkeep, Reports reports) {
     }
 
     private void backup(Context ctx) throws IOException {
-        Upkeep.Backup backup = upkeep.backup(Asked.guard(ctx), Asked.body(ctx, "name").needed("name"));
+        Upkeep.Backup backup =
+                upkeep.backup(Asked.guard(ctx), Asked.body(ctx, "name").needed("name"));
         BackupReport report = backup.report();
         Replies.success(ctx, json -> {
             json.writeStringField("directory", backup.directory().toString());

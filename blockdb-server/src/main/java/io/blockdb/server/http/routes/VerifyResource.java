@@ -35,12 +35,9 @@ public record VerifyResource(Targets targets, Reports reports) {
     /** Has room for checkpoints and their keys. */
     private static final int BODY_BYTES_MAX = 256 << 10;
 
-
-
-
-
     List<Route> routes() {
-        return List.of(new Route(HandlerType.POST, "/verify", Access.AUDIT, Body.first(BODY_BYTES_MAX, targets.all(this::verify))));
+        return List.of(new Route(
+                HandlerType.POST, "/verify", Access.AUDIT, Body.first(BODY_BYTES_MAX, targets.all(this::verify))));
     }
 
     private void verify(Context ctx, Target target) throws IOException {
@@ -51,7 +48,8 @@ public record VerifyResource(Targets targets, Reports reports) {
 
     /** What the body of a request asks to verify. */
     private static VerifyScope scope(Context ctx) {
-        JsonBody body = Asked.body(ctx,
+        JsonBody body = Asked.body(
+                ctx,
                 "checkpoint",
                 "checkpoint_name",
                 "checkpoints",
@@ -147,7 +145,6 @@ public record VerifyResource(Targets targets, Reports reports) {
         json.writeEndArray();
     }
 
-
     /** Writes a place that failed verification, and its shard unless that is null. */
     static void failure(JsonGenerator json, VerifyReport.Failure failure, @Nullable Integer shard) throws IOException {
         json.writeStartObject();
@@ -171,12 +168,4 @@ public record VerifyResource(Targets targets, Reports reports) {
         json.writeStringField("reason", failure.reason());
         json.writeEndObject();
     }
-
-
-
-
-
-
-
-
 }

@@ -35,8 +35,6 @@ public record WatchResource(Feed feed) {
 
     private static final String ALL_TABLES = "*";
 
-
-
     List<Route> routes() {
         return List.of(
                 new Route(HandlerType.GET, TablePaths.WATCH, Access.READ, List.of(Negotiation.EVENTS), this::watch),
@@ -48,9 +46,8 @@ public record WatchResource(Feed feed) {
                         this::subscribe));
     }
 
-
     private void watch(Context ctx) throws IOException {
-        
+
         Selection selection = selection(ctx);
         long from = Asked.number(ctx, "from", 0, Long.MAX_VALUE, -1);
         answer(ctx, selection, Asked.truth(ctx, "values"), from);
@@ -58,11 +55,10 @@ public record WatchResource(Feed feed) {
 
     /** The new values of the key that the path names. */
     private void subscribe(Context ctx) throws IOException {
-        
+
         Selection selection = Selection.ofKey(Asked.table(ctx), Asked.key(ctx, Asked.encoding(ctx)));
         answer(ctx, selection, true, -1);
     }
-
 
     /** Restricts a watch to one shard if its key, its table or {@code ledger} belongs to one. */
     private static WatchRequest narrowed(Context ctx, WatchRequest request) throws IOException {
@@ -159,8 +155,6 @@ public record WatchResource(Feed feed) {
         }
         return Selection.ofTable(table);
     }
-
-
 
     private static @Nullable String lastEventId(Context ctx) {
         String id = ctx.header("Last-Event-ID");

@@ -67,7 +67,9 @@ record WriteResource(Executor answers, ServerConfig.Limits limits, Duration time
     }
 
     private void put(Context ctx) throws IOException {
-        Write body = WriteRequest.put(Body.of(ctx), defaults(ctx), limits).operations().get(0);
+        Write body = WriteRequest.put(Body.of(ctx), defaults(ctx), limits)
+                .operations()
+                .get(0);
         Write write = body.with(Preconditions.of(ctx, body.table(), body.key()));
         commit(ctx, List.of(write), 201, written -> single(write, written, "Data stored successfully"));
     }
@@ -81,7 +83,8 @@ record WriteResource(Executor answers, ServerConfig.Limits limits, Duration time
     }
 
     private void batch(Context ctx) throws IOException {
-        List<Write> writes = WriteRequest.batch(Body.of(ctx), defaults(ctx), limits).operations();
+        List<Write> writes =
+                WriteRequest.batch(Body.of(ctx), defaults(ctx), limits).operations();
         GuardedStore store = Targets.store(ctx);
         List<String> ids = store.ledgers();
         List<String> ledgers = new ArrayList<>(writes.size());
@@ -154,7 +157,8 @@ record WriteResource(Executor answers, ServerConfig.Limits limits, Duration time
         }
         byte[] id = text.getBytes(StandardCharsets.UTF_8);
         if (id.length == 0 || id.length > REQUEST_ID_LENGTH_MAX) {
-            throw Problem.invalid("Idempotency-Key must have 1 to " + REQUEST_ID_LENGTH_MAX + " bytes, has " + id.length);
+            throw Problem.invalid(
+                    "Idempotency-Key must have 1 to " + REQUEST_ID_LENGTH_MAX + " bytes, has " + id.length);
         }
         return id;
     }
@@ -162,7 +166,9 @@ record WriteResource(Executor answers, ServerConfig.Limits limits, Duration time
     /** Adds what the client needs to know about a failed write: the key, or the operation whose condition does not hold. */
     private Throwable explained(Context ctx, Throwable failure, List<Write> writes) {
         if (failure instanceof DuplicateKeyException && writes.size() == 1) {
-            return new Problem(Problem.Kind.DUPLICATE_KEY, "Key '" + Shown.key(writes.get(0).key()) + "' already exists");
+            return new Problem(
+                    Problem.Kind.DUPLICATE_KEY,
+                    "Key '" + Shown.key(writes.get(0).key()) + "' already exists");
         }
         if (failure instanceof ConflictException conflict) {
             if (Preconditions.areSent(ctx)) {
@@ -171,7 +177,9 @@ record WriteResource(Executor answers, ServerConfig.Limits limits, Duration time
             for (int i = 0; i < writes.size(); i++) {
                 if (writes.get(i).table().equals(conflict.condition().table())
                         && Arrays.equals(writes.get(i).key(), conflict.key())) {
-                    return Problems.failed(conflict, Problem.Kind.CONFLICT).with("operation", i).with("operations", List.of(i));
+                    return Problems.failed(conflict, Problem.Kind.CONFLICT)
+                            .with("operation", i)
+                            .with("operations", List.of(i));
                 }
             }
         }

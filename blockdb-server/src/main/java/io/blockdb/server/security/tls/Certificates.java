@@ -73,7 +73,8 @@ public final class Certificates {
         String password = password(tls);
         PrivateKey key = named(
                 "tls.key",
-                () -> PrivateKeyFile.read(keyFile, password, UNLOCK, chain.get(0).getPublicKey()));
+                () -> PrivateKeyFile.read(
+                        keyFile, password, UNLOCK, chain.get(0).getPublicKey()));
         List<String> warnings = new ArrayList<>();
         if (now.isAfter(chain.get(0).getNotAfter().toInstant())) {
             warnings.add(certificateFile + ": the certificate expired on "
@@ -97,10 +98,7 @@ public final class Certificates {
         try {
 
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(
-                    TlsStores.showing(key, chain),
-                    trust("tls.client_ca", tls.clientCa()),
-                    null);
+            context.init(TlsStores.showing(key, chain), trust("tls.client_ca", tls.clientCa()), null);
             return new Certificates(context, tls.clientAuth(), chain.get(0), warnings);
         } catch (GeneralSecurityException e) {
             throw new TlsException(certificateFile, "cannot be used: " + e.getMessage(), e);
@@ -122,10 +120,10 @@ public final class Certificates {
         String password = password(tls);
         PrivateKey key = named(
                 "cluster.key",
-                () -> PrivateKeyFile.read(files.key(), password, UNLOCK, chain.get(0).getPublicKey()));
+                () -> PrivateKeyFile.read(
+                        files.key(), password, UNLOCK, chain.get(0).getPublicKey()));
         try {
-            X509TrustManager authorities =
-                    (X509TrustManager) trust("cluster.ca", files.ca())[0];
+            X509TrustManager authorities = (X509TrustManager) trust("cluster.ca", files.ca())[0];
             X509Certificate[] own = chain.toArray(new X509Certificate[0]);
             // TLS 1.3 has no name for the key exchange.
             authorities.checkClientTrusted(own, "UNKNOWN");
@@ -174,7 +172,10 @@ public final class Certificates {
     /** The authorities in the file of a setting; none without a file. */
     private static TrustManager[] trust(String setting, @Nullable Path file)
             throws GeneralSecurityException, IOException {
-        return TlsStores.trusting(file == null ? List.of() : named(setting, () -> PemFile.read(file).certificates()));
+        return TlsStores.trusting(
+                file == null
+                        ? List.of()
+                        : named(setting, () -> PemFile.read(file).certificates()));
     }
 
     private static boolean readableByAll(Path file) throws IOException {

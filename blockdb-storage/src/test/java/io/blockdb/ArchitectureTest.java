@@ -10,6 +10,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
+import io.blockdb.base.Internal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -33,6 +35,7 @@ class ArchitectureTest {
             Map.entry("base", List.of()),
             Map.entry("proof", List.of("base")),
             Map.entry("access", List.of("base")),
+            Map.entry("tls", List.of("proof")),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
             Map.entry("memtable", List.of("base")),
@@ -56,12 +59,15 @@ class ArchitectureTest {
                             "compaction")));
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
-    private static final List<String> PARTS_OF_DB =
-            List.of("format", "find", "index", "rules", "signing", "audit", "copies");
+    private static final List<String> PARTS_OF_DB = List.of(
+            "format", "find", "index", "rules", "signing", "audit", "copies", "state", "open", "search", "commit");
+
+    private static final int CLASSES_OF_PACKAGE_MAX = 55;
 
     /** For each package, the third-party packages that it may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
             "io", List.of("net.openhft..", "com.sun.nio.file.."),
+            "tls", List.of("javax.net.ssl.."),
             "sstable", List.of("net.jpountz.."),
             "ledger", List.of("net.jpountz.."),
             "db", List.of("com.fasterxml.jackson.core.."));
@@ -102,7 +108,7 @@ class ArchitectureTest {
     }
 
     /**
-     * The engine and the opening code use all parts, and the parts use value types from the same package. No class may
+     * {@code BlockDb} and its neighbours use all parts, and the parts use value types from the same package. No class may
      * belong to both groups.
      */
     @Test
@@ -111,6 +117,56 @@ class ArchitectureTest {
             Set<String> packages =
                     circle.stream().map(JavaClass::getPackageName).collect(Collectors.toSet());
             assertEquals(1, packages.size(), () -> "classes that depend on one another: " + circle);
+        }
+    }
+
+    /** A transaction and its maker need one another by their released methods. */
+    @Test
+    void classesOfTheDatabaseFormNoCircles() {
+        Set<Set<String>> circles = Circles.among(CLASSES).stream()
+                .filter(circle -> circle.iterator().next().getPackageName().startsWith("io.blockdb.db"))
+                .map(circle -> circle.stream().map(ArchitectureTest::fileOf).collect(Collectors.toSet()))
+                .filter(files -> files.size() > 1)
+                .collect(Collectors.toSet());
+        assertEquals(Set.of(Set.of("Transaction", "TransactionBody", "Transactions", "TransactionScan")), circles);
+    }
+
+    private static String fileOf(JavaClass type) {
+        return type.getName().substring(type.getPackageName().length() + 1).replaceFirst("\\$.*", "");
+    }
+
+    private static Stream<JavaClass> topLevelClasses() {
+        return CLASSES.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"));
+    }
+
+    @Test
+    void theDatabaseKeepsItsPrivateClassesInItsParts() {
+        assertEquals(
+                List.of(),
+                topLevelClasses()
+                        .filter(type -> type.getPackageName().equals("io.blockdb.db"))
+                        .filter(type -> !type.getModifiers().contains(PUBLIC))
+                        .map(JavaClass::getSimpleName)
+                        .toList());
+    }
+
+    /** Package {@code db} has more, because its released types cannot move. */
+    @Test
+    void packagesAreSmall() {
+        Map<String, Long> sizes = topLevelClasses()
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, TreeMap::new, Collectors.counting()));
+        sizes.remove("io.blockdb.db");
+        sizes.values().removeIf(size -> size <= CLASSES_OF_PACKAGE_MAX);
+        assertEquals(Map.of(), sizes, "packages of more than " + CLASSES_OF_PACKAGE_MAX + " classes");
+    }
+
+    @Test
+    void internalTypesAreHiddenFromTheJavadoc() throws IOException {
+        for (JavaClass type : topLevelClasses().toList()) {
+            String source =
+                    Files.readString(Path.of("src/main/java", type.getName().replace('.', '/') + ".java"));
+            assertEquals(type.isAnnotatedWith(Internal.class), source.contains("\n * @hidden\n"), type.getName());
         }
     }
 

@@ -3,6 +3,12 @@ package io.blockdb.raft;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.log.FormerLog;
+import io.blockdb.raft.log.Generation;
+import io.blockdb.raft.log.GroupIds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -252,7 +258,7 @@ final class Entrance {
             ready = true;
             served = true;
         }
-        LOG.info("{} is a member of {}", config.nodeId(), Group.name(shard));
+        LOG.info("{} is a member of {}", config.nodeId(), GroupIds.name(shard));
         replica.entered();
     }
 
@@ -313,7 +319,7 @@ final class Entrance {
 
     /** Forms the group alone. The others join it. */
     void form() throws IOException {
-        LOG.info("{} forms {}", config.nodeId(), Group.name(shard));
+        LOG.info("{} forms {}", config.nodeId(), GroupIds.name(shard));
         host.incarnation().record();
         DurableFile.replace(forming, new byte[0]);
         group.form(self, nextGeneration());
@@ -349,13 +355,21 @@ final class Entrance {
             throw new IOException("waiting for " + member.nodeId() + " to form the cluster");
         }
         replica.copied(member);
+        enter(id, point);
+        askToBeAdded(leader);
+    }
+
+    /** Never runs during {@link #leave}, which deletes the log, or after {@link #stop}. */
+    private synchronized void enter(RaftGroupId id, AppliedPoint point) throws IOException {
+        if (stopped) {
+            throw new IOException(stopReason);
+        }
         point.write(directory, id);
         host.deleteLog(shard);
         Files.deleteIfExists(forming);
         Files.deleteIfExists(directory.resolve(Refill.MARK));
         DurableFile.replace(entering, new byte[0]);
         group.enter(RaftGroup.valueOf(id));
-        askToBeAdded(leader);
     }
 
     /**
@@ -376,7 +390,7 @@ final class Entrance {
                 Files.deleteIfExists(entering);
                 return;
             } catch (IOException e) {
-                if (stopped || i >= REQUESTS_MAX) {
+                if (stopped || group.id() == null || i >= REQUESTS_MAX) {
                     throw e;
                 }
                 waitingFor = "waiting to be added to the cluster: " + e.getMessage();
@@ -443,12 +457,18 @@ final class Entrance {
         }
     }
 
+    /** The leader says that it has removed this member. An earlier invitation must not bring it back. */
+    void dismiss() throws IOException {
+        invitation = null;
+        leave();
+    }
+
     /** Leaves the group, because the cluster has removed this member. The database stays. */
     synchronized void leave() throws IOException {
         if (stopped || group.id() == null) {
             return;
         }
-        LOG.info("{} was removed from {}", config.nodeId(), Group.name(shard));
+        LOG.info("{} was removed from {}", config.nodeId(), GroupIds.name(shard));
         DurableFile.replace(removed, new byte[0]);
         boolean served = ready;
         waitingFor = "this server was removed from the cluster";

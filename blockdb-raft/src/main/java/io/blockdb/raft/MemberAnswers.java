@@ -2,17 +2,21 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.raft.MemberService.BlockSink;
 import io.blockdb.raft.MemberService.Submitted;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.AppliedPoint;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * What a member answers to the others.
@@ -29,6 +33,7 @@ final class MemberAnswers implements MemberService.Handler {
     private final Agreement agreement;
     private final MemberKeys keys;
     private final Erasures erasures;
+    private final LogPurge purge;
 
     private volatile Function<byte[], CompletableFuture<byte[]>> program =
             question -> CompletableFuture.failedFuture(new IOException("this member answers no questions"));
@@ -39,13 +44,15 @@ final class MemberAnswers implements MemberService.Handler {
             Membership membership,
             Agreement agreement,
             MemberKeys keys,
-            Erasures erasures) {
+            Erasures erasures,
+            LogPurge purge) {
         this.member = member;
         this.demand = demand;
         this.membership = membership;
         this.agreement = agreement;
         this.keys = keys;
         this.erasures = erasures;
+        this.purge = purge;
     }
 
     /** As {@link RaftMember#answerWith}. */
@@ -59,7 +66,23 @@ final class MemberAnswers implements MemberService.Handler {
 
     @Override
     public MemberInfo info() {
-        return member.info();
+        AppliedPoint point = member.applied();
+        LedgerPoint head = engine().head();
+        MemberInfo.Details details = new MemberInfo.Details(
+                member.entrance().peerId(),
+                member.problem(),
+                member.canLead(),
+                member.canSign(),
+                member.group().peers().stream().map(Voter::of).toList(),
+                point == null ? -1 : point.index(),
+                point == null ? 0 : point.blocks(),
+                head == null ? 0 : head.entries(),
+                member.host().supersededBy(),
+                member.entrance().formerEnd());
+        List<String> upgraded = Stream.concat(
+                        Stream.of(member.entrance().peerId()), member.gate().upgraded())
+                .toList();
+        return MemberInfo.of(member.host().config, member.group(), engine(), purge, details, upgraded);
     }
 
     @Override
@@ -98,7 +121,7 @@ final class MemberAnswers implements MemberService.Handler {
 
     @Override
     public void dismiss() throws IOException {
-        member.entrance().leave();
+        member.entrance().dismiss();
     }
 
     @Override

@@ -7,7 +7,10 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
-import io.blockdb.raft.ReplicaStatus.Voter;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.calls.Wire;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.FormerLog;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -37,6 +40,7 @@ import org.jspecify.annotations.Nullable;
  * @param holdsErased whether its ledger or Raft log may still hold a value whose erasure it has applied
  * @param erasedBlocks a member with at least this many blocks has applied all erasures that this one knows
  * @param details what older releases do not say
+ * @param upgraded ids in Raft of the members that it knows to be upgraded, its own included; empty from an older release
  */
 record MemberInfo(
         String nodeId,
@@ -53,11 +57,12 @@ record MemberInfo(
         long time,
         boolean holdsErased,
         long erasedBlocks,
-        Details details) {
+        Details details,
+        List<String> upgraded) {
     private static final int VERSION = 1;
 
     /**
-     * The end of the message, which older releases do not read. It is encoded by {@link Wire}, so it never changes.
+     * A part of the message that older releases do not read. It is encoded by {@link Wire}, so it never changes.
      *
      * @param peerId its id in Raft
      * @param problem why it does not serve or is not up to date; empty if it is well
@@ -67,7 +72,7 @@ record MemberInfo(
      * @param appliedIndex how far it has applied the log; -1 if it has not
      * @param appliedBlocks how many blocks it had then
      * @param entries how many entries its ledger has
-     * @param supersededBy the newer {@link Generation} that it has met; -1 for none
+     * @param supersededBy the newer {@code Generation} that it has met; -1 for none
      * @param former its log from before a recovery, or null
      */
     record Details(
@@ -85,7 +90,8 @@ record MemberInfo(
     }
 
     /** What this member says now. */
-    static MemberInfo of(MemberConfig config, Group group, Engine engine, LogPurge purge, Details details) {
+    static MemberInfo of(
+            MemberConfig config, Group group, Engine engine, LogPurge purge, Details details, List<String> upgraded) {
         LedgerPoint head = engine.head();
         RaftServer.Division division = group.division();
         AppliedPoint erased = purge.erased();
@@ -107,13 +113,14 @@ record MemberInfo(
                 config.options().environment().clock().micros(),
                 engine.pendingErasures() > 0 || purge.holdsErased(),
                 erased == null ? 0 : erased.blocks(),
-                details);
+                details,
+                upgraded);
     }
 
     /** Whether it is a member, and not another server at its address. An older release tells only its name. */
     boolean is(RaftPeerId member) {
         return details.peerId().isEmpty()
-                ? nodeId.equals(Group.nodeId(member))
+                ? nodeId.equals(Voter.nameOf(member))
                 : details.peerId().equals(member.toString());
     }
 
@@ -131,7 +138,7 @@ record MemberInfo(
     List<String> names() {
         return Stream.of(members.split(" ", -1))
                 .filter(id -> !id.isEmpty())
-                .map(id -> Group.nodeId(RaftPeerId.valueOf(id)))
+                .map(id -> Voter.nameOf(RaftPeerId.valueOf(id)))
                 .toList();
     }
 
@@ -152,6 +159,7 @@ record MemberInfo(
         out.u8(holdsErased ? 1 : 0);
         out.i64(erasedBlocks);
         Wire.write(out, Details.class, details);
+        text(out, String.join(" ", upgraded));
         return out.toBytes();
     }
 
@@ -182,7 +190,8 @@ record MemberInfo(
                 in.i64(),
                 in.remaining() > 0 && Wire.read(in, Details.class) instanceof Details details
                         ? details
-                        : Details.UNKNOWN);
+                        : Details.UNKNOWN,
+                in.remaining() > 0 ? List.of(text(in).split(" ", -1)) : List.of());
     }
 
     private static void text(ByteWriter out, String text) {

@@ -1,9 +1,11 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.HashingAhead;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
@@ -21,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * thread, which relieves the committer.
  *
  * <p>Threading: one thread creates and prepares a batch, then hands it to the committer.
+ *
+ * @hidden
  */
+@Internal
 public final class Batch {
     /** The most puts and deletes in one batch. */
     public static final int OPERATIONS_MAX = 10_000;
@@ -56,8 +61,7 @@ public final class Batch {
     private final List<Condition> conditions;
     private @Nullable BlockEntry @Nullable [] prepared;
     private final long blockBytes;
-    /** How long {@link #prepare(Timings)} took; 0 if it was not measured. */
-    private long preparingNanos;
+    private boolean formerRules;
 
     /** Creates a batch without conditions. As {@link #Batch(String, List, List, byte[], List)}. */
     public Batch(String author, List<Operation> operations, List<byte[]> salts, byte @Nullable [] requestId) {
@@ -142,6 +146,20 @@ public final class Batch {
         return conditions;
     }
 
+    /**
+     * Has this batch decided as by the releases in which conditions saw neither erasures nor rights. A cluster needs that while
+     * it has such a member, and for the proposals that such members have left in its log.
+     */
+    public Batch byFormerRules() {
+        formerRules = true;
+        return this;
+    }
+
+    /** Whether {@link #byFormerRules} was called. */
+    public boolean hasFormerRules() {
+        return formerRules;
+    }
+
     public byte[] authorUtf8() {
         return authorUtf8;
     }
@@ -202,8 +220,8 @@ public final class Batch {
             }
         }
         if (conditions.size() - free > CONDITIONS_MAX) {
-            throw new IllegalArgumentException(
-                    "a batch has at most " + CONDITIONS_MAX + " conditions, this one has " + (conditions.size() - free));
+            throw new IllegalArgumentException("a batch has at most " + CONDITIONS_MAX + " conditions, this one has "
+                    + (conditions.size() - free));
         }
         return bytes;
     }
@@ -216,13 +234,8 @@ public final class Batch {
         return key.length;
     }
 
-    /** The most entries that the batch can add to a block. */
-    int blockEntries() {
-        return operations.size() + (requestId == null ? 0 : 1);
-    }
-
     /** The most bytes of leaf data and values that the batch can add to a block. */
-    long blockBytes() {
+    public long blockBytes() {
         return blockBytes;
     }
 
@@ -255,18 +268,6 @@ public final class Batch {
                     ? e
                     : new IllegalArgumentException("operation " + number + ": " + e.getMessage(), e);
         }
-    }
-
-    /** As {@link #prepare()}, and records the time it took. */
-    Batch prepare(Timings timings) {
-        long begin = timings.now();
-        prepare();
-        preparingNanos = timings.record(Timings.Stage.HASH, begin) - begin;
-        return this;
-    }
-
-    long preparingNanos() {
-        return preparingNanos;
     }
 
     private @Nullable BlockEntry prepare(Operation operation, byte[] salt, boolean joined) {

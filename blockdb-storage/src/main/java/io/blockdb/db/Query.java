@@ -1,8 +1,10 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.find.Criteria;
 import io.blockdb.db.find.FieldRange;
 import io.blockdb.db.find.Matcher;
+import io.blockdb.db.find.SearchPosition;
 import io.blockdb.db.find.SortField;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -74,12 +76,12 @@ public final class Query {
      * @throws IllegalArgumentException if they cannot be read
      */
     public Query order(String fields) {
-        List<SortField> read = fields.isBlank() ? List.of() : SortField.parse(fields);
+        List<SortField> read = fields.isBlank() ? List.of() : SortField.distinct(SortField.parse(fields));
         return new Query(table, where, ranges, fields, read, limit, scanMax, counting, after);
     }
 
     /**
-     * The most entries of one page; default: 1,000.
+     * The most entries of one page; default: 1,000. A page has fewer if their keys and sorted fields exceed 4 MiB.
      *
      * @throws IllegalArgumentException unless it is 1 to {@link #LIMIT_MAX}
      */
@@ -145,7 +147,7 @@ public final class Query {
      */
     public Hits.@Nullable Hit match(Revision entry) {
         byte[] value = entry.value();
-        byte[] place = value == null ? null : new Matcher(ranges, sortFields).place(value);
+        byte[] place = value == null ? null : new Matcher(ranges, sortFields, done -> {}).place(value);
         return place == null
                 ? null
                 : new Hits.Hit(
@@ -155,12 +157,8 @@ public final class Query {
                         entry);
     }
 
-    List<FieldRange> ranges() {
-        return ranges;
-    }
-
-    List<SortField> sortFields() {
-        return sortFields;
+    Criteria criteria() {
+        return new Criteria(table, ranges, sortFields, limit, scanMax, counting, after);
     }
 
     /** Where to continue, as given to {@link #after(byte[])}. */

@@ -2,13 +2,19 @@ package io.blockdb.db;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.db.commit.ReadRanges;
+import io.blockdb.db.commit.Writes;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlock;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.TransactionsTable;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.Views;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.CommitRecord;
@@ -25,16 +31,26 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What two-phase commit needs of one ledger. The cluster's coordinator calls it; this class knows no other ledger and never
- * waits for a lock.
+ * What two-phase commit needs of one ledger. The cluster's coordinator calls it; this class knows no other ledger.
+ * Only an erasure waits for a lock.
  *
  * <p>Threading: any thread.
+ *
+ * @hidden
  */
+@Internal
 public final class ShardLedger {
-    private final Engine engine;
+    /** With their pauses, these take longer than a part stays open whose coordinator has failed. */
+    private static final int ERASE_ATTEMPTS = 500;
+
+    private static final long ERASE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    private final LedgerState state;
     private final Views views;
     private final Writes writes;
     private final LastBlock blocks;
@@ -49,17 +65,17 @@ public final class ShardLedger {
      */
     public record Dependency(long height, long firstSequence, LedgerId ledger, long sequence) {}
 
-    ShardLedger(Engine engine, Views views, Writes writes) {
-        this.engine = engine;
+    ShardLedger(LedgerState state, Views views, Writes writes) {
+        this.state = state;
         this.views = views;
         this.writes = writes;
-        this.blocks = new LastBlock(engine.ledger());
+        this.blocks = new LastBlock(state.ledger());
     }
 
     /** The shards that this ledger is one of, or null if it is no shard. */
     public @Nullable ShardLayout layout() throws IOException {
         byte[] value =
-                engine.level() < ShardsTable.LEVEL ? null : views.now().get(SystemTables.SHARDS, ShardsTable.key());
+                state.level() < ShardsTable.LEVEL ? null : views.now().get(SystemTables.SHARDS, ShardsTable.key());
         return value == null ? null : ShardsTable.parse(value);
     }
 
@@ -74,7 +90,7 @@ public final class ShardLedger {
 
     /** The properties of a table, whether it was created or not. */
     public TableInfo table(TableName name) {
-        return engine.catalog().of(name);
+        return state.catalog().of(name);
     }
 
     /**
@@ -85,7 +101,7 @@ public final class ShardLedger {
     public Commit write(
             String author, List<Operation> operations, List<Condition> conditions, byte @Nullable [] requestId)
             throws IOException {
-        return writes.write(operations, author, requestId, conditions);
+        return writes.write(operations, author, requestId, ReadRanges.joined(conditions));
     }
 
     /** As {@link BlockDb#writeAsync}. The future fails with a {@link LockedException} if an open part is in the way. */
@@ -107,12 +123,12 @@ public final class ShardLedger {
 
     /** The parts that are open in a snapshot, in the order of the ledger. */
     public List<OpenPart> open(Snapshot snapshot) throws IOException {
-        return engine.openParts().at(snapshot.sequence());
+        return state.openParts().at(snapshot.sequence());
     }
 
     /** The part that the entry with a sequence has opened, also if it has ended. */
     public OpenPart prepared(long sequence) throws IOException {
-        return engine.openParts().prepared(sequence);
+        return state.openParts().prepared(sequence);
     }
 
     /** The entry of a transaction in {@code _tx}, or null. */
@@ -149,7 +165,7 @@ public final class ShardLedger {
             EntryLeaf leaf = block.leaf(number);
             boolean same = operations.get(i) instanceof Operation.Put put
                     ? is(leaf, EntryLeaf.KIND_PUT, put.table(), put.key())
-                            && (engine.erasedBy(first + i, Long.MAX_VALUE) >= 0
+                            && (state.erasedBy(first + i, Long.MAX_VALUE) >= 0
                                     || Arrays.equals(blocks.value(block, number).value(), put.value()))
                     : operations.get(i) instanceof Operation.Delete delete
                             && is(leaf, EntryLeaf.KIND_DELETE, delete.table(), delete.key());
@@ -164,16 +180,35 @@ public final class ShardLedger {
         return leaf.kind() == kind && leaf.isOf(table) && Arrays.equals(leaf.key(), key);
     }
 
-    /** The operations that erase a value, and its intention if a part has written it. */
-    List<Operation> erasuresOf(long sequence, String reason) throws IOException {
-        Operation value = new Operation.Erase(sequence, reason);
-        long first = firstCopyOf(sequence);
-        return first == sequence ? List.of(value) : List.of(value, new Operation.Erase(first, reason));
+    /**
+     * Erases values of one key, and the intention of each that a part has written. Waits for open parts that read or write its key.
+     *
+     * @throws LockedException if such a part does not end in time
+     */
+    Commit erase(List<Long> sequences, String reason, String author) throws IOException {
+        List<Operation> all = new ArrayList<>();
+        for (long sequence : sequences) {
+            all.add(new Operation.Erase(sequence, reason));
+            long first = firstCopyOf(sequence);
+            if (first != sequence) {
+                all.add(new Operation.Erase(first, reason));
+            }
+        }
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return writes.system(all, author);
+            } catch (LockedException e) {
+                if (attempt == ERASE_ATTEMPTS || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+                LockSupport.parkNanos(ERASE_PAUSE_NANOS);
+            }
+        }
     }
 
     /** The first entry that has the value of an entry: its intention if a part has written it, and otherwise itself. */
     long firstCopyOf(long sequence) throws IOException {
-        String transaction = engine.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
+        String transaction = state.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
         Revision outcome = transaction == null ? null : outcome(transaction);
         DoneRecord done = outcome == null ? null : DoneRecord.parse(Objects.requireNonNull(outcome.value()));
         return outcome == null || done == null ? sequence : done.prepared() - (outcome.sequence() - sequence);
@@ -202,7 +237,7 @@ public final class ShardLedger {
     public List<String> brokenTransactions(List<Long> entries) throws IOException {
         ShardLayout layout = Objects.requireNonNull(layout(), "this ledger is no shard");
         List<String> broken = new ArrayList<>();
-        try (Cursor outcomes = views.snapshot().cursor(SystemTables.TRANSACTIONS, KeyRange.all())) {
+        try (KeyCursor outcomes = views.now().cursor(SystemTables.TRANSACTIONS, KeyRange.all())) {
             while (outcomes.next()) {
                 Map<LedgerId, Long> needs = new HashMap<>();
                 addNeeds(outcomes.value(), needs);

@@ -1,6 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.commit.Writes;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.LevelTable;

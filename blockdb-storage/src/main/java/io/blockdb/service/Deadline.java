@@ -26,8 +26,7 @@ public final class Deadline implements Runnable {
     public void run() {
         if (isOver()) {
             throw new StoreException(
-                    ErrorCode.DEADLINE,
-                    "this takes longer than " + allowed.toMillis() + " ms: ask for less at once");
+                    ErrorCode.DEADLINE, "this takes longer than " + allowed.toMillis() + " ms: ask for less at once");
         }
     }
 }

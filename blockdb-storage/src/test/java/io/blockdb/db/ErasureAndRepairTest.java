@@ -49,6 +49,7 @@ class ErasureAndRepairTest {
                 values.add(value);
                 puts.add(db.put(PEOPLE, key(i), value));
                 places.add(db.engine()
+                        .state()
                         .ledger()
                         .blockOfSequence(puts.get(i).sequence())
                         .place());

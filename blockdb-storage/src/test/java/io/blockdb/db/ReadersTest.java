@@ -63,6 +63,7 @@ class ReadersTest {
     private static Set<String> live(BlockDb db) {
         Set<String> names = new HashSet<>();
         db.engine()
+                .state()
                 .index()
                 .state()
                 .tables()

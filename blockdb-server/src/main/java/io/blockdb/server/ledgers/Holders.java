@@ -1,7 +1,7 @@
 package io.blockdb.server.ledgers;
 
-import io.blockdb.raft.NotServedException;
 import io.blockdb.raft.ShardService;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.node.UnavailableException;

@@ -4,7 +4,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.Stats;
-import io.blockdb.raft.NotServedException;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.metrics.ReplicaFigures;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.UnavailableException;
@@ -51,7 +51,8 @@ record LocalReporter(int shard, Node replica, Integrity integrity) implements Re
     public ShardReport verify(Reporter.Scope scope) throws IOException {
         BlockDb db = current();
         try {
-            return ShardReport.of(shard, LocalStore.ledgerOf(db), replica.nodeId(), integrity.verify(db, scope.parsed()));
+            return ShardReport.of(
+                    shard, LocalStore.ledgerOf(db), replica.nodeId(), integrity.verify(db, scope.parsed()));
         } catch (UnavailableException | IllegalStateException e) {
             throw new NotServedException(replica.nodeId() + " cannot verify it now: " + e.getMessage());
         }

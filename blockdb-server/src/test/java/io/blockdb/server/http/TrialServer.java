@@ -21,6 +21,7 @@ import io.blockdb.server.security.Gate;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -51,8 +52,7 @@ final class TrialServer implements AutoCloseable {
             "store",
             "ledger");
 
-    private static final Set<String> WRITES =
-            Set.of("checkRoom", "erase", "rotateKey");
+    private static final Set<String> WRITES = Set.of("checkRoom", "erase", "rotateKey");
 
     private static final Set<String> MEMBERSHIP = Set.of("addMember", "removeMember");
 
@@ -97,9 +97,10 @@ final class TrialServer implements AutoCloseable {
                     if (thrown != null && method.getName().equals("status")) {
                         return new NodeStatus(state(thrown), "it was told to fail");
                     }
-                    if (thrown != null
-                            && (writesOnly ? WRITES.contains(method.getName()) : fails(method.getName(), thrown))) {
-                        throw thrown;
+                    if (thrown != null && (writesOnly ? writes(method.getName()) : fails(method.getName(), thrown))) {
+                        throw writesOnly && method.getName().equals("database")
+                                ? new UncheckedIOException((IOException) thrown)
+                                : thrown;
                     }
                     if (changesMembers && MEMBERSHIP.contains(method.getName())) {
                         return null;
@@ -142,12 +143,24 @@ final class TrialServer implements AutoCloseable {
                 : thrown instanceof DiskFullException ? NodeStatus.State.DISK_FULL : NodeStatus.State.READ_ONLY;
     }
 
+    /** Deleting an index needs no room, so its only call is for the database. */
+    private static boolean writes(String method) {
+        return WRITES.contains(method)
+                || StackWalker.getInstance()
+                        .walk(frames ->
+                                frames.anyMatch(frame -> frame.getMethodName().equals("define")));
+    }
+
     private static boolean fails(String method, Throwable thrown) {
         return !OF_ITSELF.contains(method) || (method.equals("cluster") && thrown instanceof RuntimeException);
     }
 
     Node node() {
         return node;
+    }
+
+    List<Route> routes() {
+        return http.routes();
     }
 
     int port() {

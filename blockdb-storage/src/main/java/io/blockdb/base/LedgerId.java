@@ -2,6 +2,7 @@ package io.blockdb.base;
 
 import java.util.Arrays;
 import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The id of a ledger: 16 random bytes, chosen once by the process that proposes block 0 (LEDGER.md, section Block).
@@ -12,6 +13,9 @@ public final class LedgerId {
     public static final int LENGTH = 16;
 
     private final byte[] bytes;
+
+    /** Kept, because every entry that a server reads names its ledger. Two threads may both make it. */
+    private @Nullable String hex;
 
     private LedgerId(byte[] owned) {
         this.bytes = owned;
@@ -64,6 +68,11 @@ public final class LedgerId {
 
     @Override
     public String toString() {
-        return HexFormat.of().formatHex(bytes);
+        String text = hex;
+        if (text == null) {
+            text = HexFormat.of().formatHex(bytes);
+            hex = text;
+        }
+        return text;
     }
 }

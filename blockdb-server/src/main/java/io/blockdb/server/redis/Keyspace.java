@@ -33,12 +33,16 @@ final class Keyspace {
     /** The latest time that the ledger can hold, in milliseconds since the Unix epoch. */
     private static final long MILLIS_MAX = EntryLeaf.NUMBER_MAX / MICROS_PER_MILLI;
 
+    /** How many keys are read between two looks at the clock. */
+    private static final int READS_BETWEEN = 32;
+
     private final Terms terms;
     private final @Nullable Moment moment;
     private final @Nullable Tx transaction;
-    private final Map<Key, Revision> changes = new LinkedHashMap<>(0);
+    private final Map<Key, Revision> changes = new LinkedHashMap<>();
     private TableName table = RedisTables.of(0);
     private long changedBytes;
+    private int reads;
 
     /**
      * What holds for one command or transaction. Times are in milliseconds since the Unix epoch.
@@ -92,7 +96,9 @@ final class Keyspace {
         if (changed != null) {
             return changed.value() == null ? null : changed;
         }
-        terms.deadline().run();
+        if (++reads % READS_BETWEEN == 0) {
+            terms.deadline().run();
+        }
         Entry entry;
         if (transaction == null) {
             entry = Objects.requireNonNull(moment).get(table, key, Detail.VALUE);

@@ -56,7 +56,7 @@ final class Runner {
     private boolean current;
 
     /** What the last command has read. Further reads that came with it can use the same. */
-    private @Nullable Moment shared;
+    private @Nullable Keyspace shared;
 
     Runner(Services services, Client client, Reply reply, Turns turns) {
         this.services = services;
@@ -93,10 +93,15 @@ final class Runner {
         return client.store().expiryAfter(Duration.ZERO) / 1_000;
     }
 
-    /** Runs commands. The future completes when their reply is complete. If it fails, so far as it is written is void. */
+    /** Runs commands. The future completes when their reply is complete. If it fails, the caller drops the reply. */
     CompletableFuture<?> run(Work work) {
         long openings = services.node().openings();
-        CompletableFuture<?> ended = Task.start(() -> start(work, terms()).thenApply(done -> true));
+        CompletableFuture<?> ended;
+        try {
+            ended = start(work, terms());
+        } catch (IOException | RuntimeException e) {
+            ended = CompletableFuture.failedFuture(e);
+        }
         if (ended.isDone() && !ended.isCompletedExceptionally()) {
             memory.close();
             return DONE;
@@ -147,10 +152,6 @@ final class Runner {
 
     private CompletableFuture<?> read(Work work, Keyspace.Terms terms, Executor threads) throws IOException {
         boolean single = work.places() == null;
-        if (single && shared != null) {
-            run(work, new Keyspace(terms, shared, null));
-            return DONE;
-        }
         At at = now.consistency(consistency(), 0);
         boolean spread = terms.store().waitsForMembers();
         if (spread && single && !work.isLong()) {
@@ -164,8 +165,9 @@ final class Runner {
         CompletableFuture<Moment> fixed = client.store().read(at);
         return then(fixed, threads, () -> {
             current = true;
-            shared = single && !spread ? fixed.join() : null;
-            run(work, new Keyspace(terms, fixed.join(), null));
+            Keyspace keys = new Keyspace(terms, fixed.join(), null);
+            shared = single && !spread && !work.isLong() ? keys : null;
+            run(work, keys);
             return DONE;
         });
     }
@@ -252,8 +254,31 @@ final class Runner {
     /** Runs a single command. A {@code DEL} of more keys than a batch holds becomes several batches. */
     CompletableFuture<?> run(Call call) {
         Request request = call.request();
+        if (isReadAtOnce(call)) {
+            return DONE;
+        }
         boolean large = request.size() > Work.KEYS_MAX + 1 || request.bytes() > DELETED_BYTES_MAX;
         return large && (call.is("del") || call.is("unlink")) ? delete(call, 1, 0) : run(Work.of(call));
+    }
+
+    /** Reads what the command before has seen. After a failure, the command is run in the usual way, which explains it. */
+    private boolean isReadAtOnce(Call call) {
+        Keyspace keys = shared;
+        if (keys == null
+                || call.command().kind() != Command.Kind.READ
+                || call.request().size() > Work.QUICK_WORDS) {
+            return false;
+        }
+        int begin = reply.size();
+        try {
+            call.run(keys, reply);
+            return true;
+        } catch (IOException | RuntimeException e) {
+            reply.truncate(begin);
+            return false;
+        } finally {
+            memory.close();
+        }
     }
 
     private CompletableFuture<Boolean> delete(Call call, int from, long before) {

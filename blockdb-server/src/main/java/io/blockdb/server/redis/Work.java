@@ -22,7 +22,7 @@ record Work(List<Call> calls, Map<Key, Long> watched, int @Nullable [] places) {
     /** More commands, or more words of one, would hold up the other clients of a selector. */
     private static final int QUICK_CALLS = 16;
 
-    private static final int QUICK_WORDS = 1_000;
+    static final int QUICK_WORDS = 1_000;
 
     /** A single command. */
     static Work of(Call call) {

@@ -1,8 +1,8 @@
 package io.blockdb.server.redis;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
@@ -128,7 +128,10 @@ class RedisSecurityTest {
         String brief;
         try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults())) {
             Principal guest = add(db, "guest", Grant.of(Role.READER));
-            brief = db.principals().createToken(guest.id(), "", db.expiryAfter(Duration.ofSeconds(5)), "").text().reveal();
+            brief = db.principals()
+                    .createToken(guest.id(), "", db.expiryAfter(Duration.ofSeconds(5)), "")
+                    .text()
+                    .reveal();
         }
         try (RedisFixture server = start(Map.of());
                 RespClient client = server.connect()) {

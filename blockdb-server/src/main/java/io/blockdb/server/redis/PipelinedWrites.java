@@ -108,7 +108,7 @@ final class PipelinedWrites {
             if (group.doubtful) {
                 return false;
             }
-            submit(group);
+            CompletableFuture<?> unused = submit(group);
             group = new Group(new Keyspace(runner.terms(), null, null));
         }
         call.run(group.keys, reply);

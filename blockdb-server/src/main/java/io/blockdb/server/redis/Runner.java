@@ -128,15 +128,18 @@ final class Runner {
             return work.writes() ? attempt(work, terms, turns, 1) : read(work, terms, turns);
         }
         Executor threads = work.scans() ? services.scanners() : services.workers();
-        return Task.later(threads, () -> {
-                    for (Call call : work.calls()) {
-                        if (call.writes()) {
-                            services.tables().prepare(call.target(), client.store());
-                        }
-                    }
-                    return work.writes() ? attempt(work, terms, threads, 1) : read(work, terms, threads);
-                })
-                .thenCompose(running -> running);
+        return later(threads, () -> {
+            for (Call call : work.calls()) {
+                if (call.writes()) {
+                    services.tables().prepare(call.target(), client.store());
+                }
+            }
+            return work.writes() ? attempt(work, terms, threads, 1) : read(work, terms, threads);
+        });
+    }
+
+    private static CompletableFuture<Boolean> later(Executor threads, Task<CompletableFuture<?>> next) {
+        return DONE.thenComposeAsync(begun -> then(DONE, threads, next), threads);
     }
 
     /** Continues at once if a future is done, and otherwise in an executor. */
@@ -187,8 +190,7 @@ final class Runner {
                         }
                         reply.truncate(begin);
                         memory.close();
-                        return Task.later(threads, () -> attempt(work, first, threads, number + 1))
-                                .thenCompose(next -> next);
+                        return later(threads, () -> attempt(work, first, threads, number + 1));
                     });
         });
     }

@@ -43,7 +43,7 @@ class PipelineTest {
             server.http("POST", transaction + "/get", "{\"table\":\"redis\",\"key\":\"locked\",\"for_update\":true}");
             client.raw(RespClient.latin("MSET locked 1 ordered 1\r\nSET ordered 2\r\nSET ordered 3\r\n"));
             while (!server.http("GET", "/cluster/locks", "").contains("a write")) {
-                Thread.yield();
+                Thread.onSpinWait();
             }
             server.http("POST", transaction + "/commit", "{}");
             assertEquals("+OK+OK+OK", client.reply() + client.reply() + client.reply());

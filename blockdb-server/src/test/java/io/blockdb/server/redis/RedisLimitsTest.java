@@ -69,7 +69,7 @@ class RedisLimitsTest {
     void closedClientsGiveEverythingBack() {
         while (MEMORY.taken() != 0) {
             assertFalse(Thread.interrupted(), MEMORY.taken() + " bytes are still taken");
-            Thread.yield();
+            Thread.onSpinWait();
         }
     }
 

@@ -47,7 +47,7 @@ public final class Claims {
     }
 
     private static byte[] hashed(byte[] value) {
-        return IndexKeys.joined(new byte[1], MerkleTree.leafHash(value).toBytes());
+        return Ordered.joined(new byte[1], MerkleTree.leafHash(value).toBytes());
     }
 
     /** The claims of a value, or null if it has more than {@link #COUNT_MAX}. It has none if a field is missing. */
@@ -64,7 +64,7 @@ public final class Claims {
         for (Set<byte[]> ofField : values) {
             List<byte[]> longer = new ArrayList<>(claims.size() * ofField.size());
             for (byte[] before : claims) {
-                ofField.forEach(value -> longer.add(IndexKeys.joined(before, value)));
+                ofField.forEach(value -> longer.add(Ordered.joined(before, value)));
             }
             claims = longer;
         }

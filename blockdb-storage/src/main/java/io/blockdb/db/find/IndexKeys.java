@@ -63,7 +63,7 @@ public final class IndexKeys {
      */
     public record Pair(byte[] head, byte[] tail, byte[] value) {
         public byte[] key() {
-            return joined(head, tail);
+            return Ordered.joined(head, tail);
         }
     }
 
@@ -166,12 +166,6 @@ public final class IndexKeys {
         int length = out.size();
         odd |= length > LENGTH_MAX || length + key.length > KEY_LENGTH_MAX;
         return new Pair(out.toBytes(), key, new byte[] {(byte) (length >> Byte.SIZE), (byte) length, (byte) marks});
-    }
-
-    static byte[] joined(byte[] a, byte[] b) {
-        byte[] both = Arrays.copyOf(a, a.length + b.length);
-        System.arraycopy(b, 0, both, a.length, b.length);
-        return both;
     }
 
     /** Whether an entry of an index must be read by every search. */

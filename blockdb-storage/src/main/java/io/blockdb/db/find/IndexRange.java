@@ -1,7 +1,6 @@
 package io.blockdb.db.find;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +29,7 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
         int equal = 0;
         FieldRange next = range(where, index.get(0));
         while (next != null && next.isSingle()) {
-            beginning = joined(beginning, index.get(equal).directed(next.from()));
+            beginning = Ordered.joined(beginning, index.get(equal).directed(next.from()));
             equal++;
             next = equal == index.size() ? null : range(where, index.get(equal));
         }
@@ -48,8 +47,8 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
             boolean down = index.get(equal).descending();
             byte[] begin = down ? behindInverted(next.to()) : next.from();
             byte[] end = down ? behindInverted(next.from()) : next.to();
-            from = begin == null ? beginning : joined(beginning, begin);
-            to = end == null ? to : joined(beginning, end);
+            from = begin == null ? beginning : Ordered.joined(beginning, begin);
+            to = end == null ? to : Ordered.joined(beginning, end);
         }
         if (to == null) {
             throw new IllegalStateException("every key of an index begins with less than ff");
@@ -71,12 +70,6 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
     /** The bound of inverted values that corresponds to a bound of values, in the opposite direction. */
     private static byte @Nullable [] behindInverted(byte @Nullable [] bound) {
         return bound == null ? null : Ordered.behind(Ordered.inverted(bound));
-    }
-
-    private static byte[] joined(byte[] a, byte[] b) {
-        byte[] both = Arrays.copyOf(a, a.length + b.length);
-        System.arraycopy(b, 0, both, a.length, b.length);
-        return both;
     }
 
     /** The fields of an index that would answer a search fast; empty if none would. */

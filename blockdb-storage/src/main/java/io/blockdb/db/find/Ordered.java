@@ -147,6 +147,12 @@ final class Ordered {
         return bytes;
     }
 
+    static byte[] joined(byte[] a, byte[] b) {
+        byte[] both = Arrays.copyOf(a, a.length + b.length);
+        System.arraycopy(b, 0, both, a.length, b.length);
+        return both;
+    }
+
     private static void invert(byte[] bytes, int from) {
         for (int i = from; i < bytes.length; i++) {
             bytes[i] = (byte) ~bytes[i];

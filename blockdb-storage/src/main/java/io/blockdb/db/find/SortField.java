@@ -20,7 +20,12 @@ public record SortField(Field field, boolean descending) {
         List<SortField> fields = new ArrayList<>();
         Words in = new Words(text);
         do {
-            fields.add(in.sortField());
+            Field field = in.field();
+            boolean descending = in.take(":desc");
+            if (!descending) {
+                boolean unused = in.take(":asc");
+            }
+            fields.add(new SortField(field, descending));
         } while (in.take(","));
         in.expectEnd("a comma or the end");
         return List.copyOf(fields);

@@ -59,16 +59,6 @@ final class Words {
                 "'" + text + "': expected " + what + " at character " + (at + 1) + ", found " + found);
     }
 
-    /** A field with its direction. */
-    SortField sortField() {
-        Field field = field();
-        boolean descending = take(":desc");
-        if (!descending) {
-            boolean unused = take(":asc");
-        }
-        return new SortField(field, descending);
-    }
-
     Field field() {
         List<String> path = new ArrayList<>();
         do {

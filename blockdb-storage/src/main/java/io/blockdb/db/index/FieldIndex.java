@@ -1,12 +1,13 @@
 package io.blockdb.db.index;
 
+import static io.blockdb.db.index.FieldIndexFiles.ENTRIES;
+
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.LedgerPoint;
-import io.blockdb.base.TableName;
 import io.blockdb.compaction.Compaction;
 import io.blockdb.compaction.CompactionOptions;
 import io.blockdb.compaction.CompactionPicker;
@@ -20,18 +21,15 @@ import io.blockdb.manifest.Version;
 import io.blockdb.memtable.Memtable;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.sstable.SharedSstable;
-import io.blockdb.sstable.Sstable;
 import io.blockdb.sstable.SstableCache;
 import io.blockdb.sstable.SstableFormat;
 import io.blockdb.sstable.SstableOptions;
 import io.blockdb.sstable.SstableSink;
-import io.blockdb.sstable.SstableSummary;
 import io.blockdb.sstable.SstableWriter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
@@ -51,9 +49,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class FieldIndex implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndex.class);
-
-    /** The table to which all entries belong in the memtables and SSTables. */
-    private static final TableName ENTRIES = TableName.of("i");
 
     /** How often, and how long each time, an erasure waits for searches that still read a file. */
     private static final int READERS_WAITS = 100;
@@ -356,46 +351,9 @@ public final class FieldIndex implements AutoCloseable {
             state = index.state();
         }
         try {
-            SstableSink plain = new Plain(sink);
-            for (SstableInfo file : state.tables().version().files()) {
-                long number = file.fileNumber();
-                Path path = SstableFormat.path(root, number);
-                SstableSummary unused = Sstable.verify(fileSystem.openUncached(path), path, number, plain);
-            }
-            List<Memtable> memtables = new ArrayList<>();
-            memtables.add(state.active());
-            state.frozen().forEach(frozen -> memtables.add(frozen.memtable()));
-            for (Memtable memtable : memtables) {
-                try (EntryCursor at = memtable.cursor(ENTRIES)) {
-                    for (boolean there = at.first(); there; there = at.next()) {
-                        byte[] key = ENTRIES.indexKey(at.keyArray(), at.keyOffset(), at.keyLength());
-                        plain.entry(0, key, at.sequence(), at.valueArray(), at.valueOffset(), at.valueLength());
-                    }
-                }
-            }
+            disk.readAll(state, sink);
         } finally {
             state.tables().release();
-        }
-    }
-
-    /** Removes what the memtables and SSTables add to keys and values. */
-    private record Plain(SstableSink sink) implements SstableSink {
-        @Override
-        public void opened(boolean direct) {
-            sink.opened(direct);
-        }
-
-        @Override
-        public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int valueOffset, int valueLength)
-                throws IOException {
-            byte[] value = IndexValue.decode(page, valueOffset, valueLength).inlineValue();
-            sink.entry(
-                    pageOffset,
-                    Arrays.copyOfRange(key, ENTRIES.indexPrefixLength(), key.length),
-                    sequence,
-                    value,
-                    0,
-                    value.length);
         }
     }
 

@@ -1,7 +1,9 @@
 package io.blockdb.db.index;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.EntryCursor;
 import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.WritableFile;
@@ -9,10 +11,17 @@ import io.blockdb.ledger.Ledger;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.manifest.Version;
+import io.blockdb.memtable.Memtable;
+import io.blockdb.sstable.Sstable;
 import io.blockdb.sstable.SstableFormat;
+import io.blockdb.sstable.SstableSink;
+import io.blockdb.sstable.SstableSummary;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 
@@ -22,6 +31,9 @@ import java.util.Set;
  * <p>Threading: any thread, but one at a time changes the manifest.
  */
 final class FieldIndexFiles {
+    /** The table to which all entries belong in the memtables and SSTables. */
+    static final TableName ENTRIES = TableName.of("i");
+
     /**
      * Says that the index has, or had, parts of values that can be erased. Its files are then overwritten before they are
      * deleted, so that nothing stays in free blocks of the disk.
@@ -91,6 +103,48 @@ final class FieldIndexFiles {
             }
         }
         return version;
+    }
+
+    /** As {@code FieldIndex.readAll}. The caller holds the SSTables of the state. */
+    void readAll(IndexState state, SstableSink sink) throws IOException {
+        SstableSink plain = new Plain(sink);
+        for (SstableInfo file : state.tables().version().files()) {
+            long number = file.fileNumber();
+            Path path = SstableFormat.path(root, number);
+            SstableSummary unused = Sstable.verify(fileSystem.openUncached(path), path, number, plain);
+        }
+        List<Memtable> memtables = new ArrayList<>();
+        memtables.add(state.active());
+        state.frozen().forEach(frozen -> memtables.add(frozen.memtable()));
+        for (Memtable memtable : memtables) {
+            try (EntryCursor at = memtable.cursor(ENTRIES)) {
+                for (boolean there = at.first(); there; there = at.next()) {
+                    byte[] key = ENTRIES.indexKey(at.keyArray(), at.keyOffset(), at.keyLength());
+                    plain.entry(0, key, at.sequence(), at.valueArray(), at.valueOffset(), at.valueLength());
+                }
+            }
+        }
+    }
+
+    /** Removes what the memtables and SSTables add to keys and values. */
+    private record Plain(SstableSink sink) implements SstableSink {
+        @Override
+        public void opened(boolean direct) {
+            sink.opened(direct);
+        }
+
+        @Override
+        public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int valueOffset, int valueLength)
+                throws IOException {
+            byte[] value = IndexValue.decode(page, valueOffset, valueLength).inlineValue();
+            sink.entry(
+                    pageOffset,
+                    Arrays.copyOfRange(key, ENTRIES.indexPrefixLength(), key.length),
+                    sequence,
+                    value,
+                    0,
+                    value.length);
+        }
     }
 
     /** Replaces the manifest. The files that it names must be synced. */

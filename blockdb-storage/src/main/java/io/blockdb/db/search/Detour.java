@@ -20,9 +20,6 @@ final class Detour implements Closeable {
     /** This much work is allowed with any table. */
     private static final long WORK_MIN = 10_000;
 
-    /** The work that a key of the table allows, without its value. */
-    private static final int WORK_OF_KEY = 8;
-
     private final View view;
     private final Criteria query;
     private final SearchBudget budget;
@@ -46,21 +43,16 @@ final class Detour implements Closeable {
         this.budget = budget;
     }
 
-    /** The work of reading an entry with a value of this length. */
-    static int ofEntry(int valueLength) {
-        return WORK_OF_KEY + valueLength / 64;
-    }
-
     /** Counts work. Throws {@link TooLong} if reading the table is cheaper. */
     void add(int more) {
         budget.work(more);
         work += more;
         while (work > allowed && counted <= query.scanMax()) {
-            allowed += ofEntry(nextValueLength());
+            allowed += SearchBudget.workOfEntry(nextValueLength());
             counted++;
         }
         // The table has too many keys to be read. The work is limited all the same.
-        if (work > allowed && work / WORK_OF_KEY > Query.SCAN_MAX) {
+        if (work > allowed && work / SearchBudget.WORK_OF_KEY > Query.SCAN_MAX) {
             throw new TooLong(null);
         }
     }

@@ -119,7 +119,7 @@ final class IndexSearch {
         if (first || (unknown && here)) {
             budget.examine(value.length);
         } else {
-            detour.add(Detour.ofEntry(value.length));
+            detour.add(SearchBudget.workOfEntry(value.length));
         }
         return place == null || !here || take(found, place, walk.indexKey());
     }

@@ -15,8 +15,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 final class SearchBudget {
-    /** In entries of an index, as {@link Detour} measures work: a few milliseconds. */
+    /** Work is measured in entries of an index. So many take a few milliseconds. */
     private static final int WORK_BETWEEN_CALLS = 8000;
+
+    /** The work of reading an entry of the table, without its value. */
+    static final int WORK_OF_KEY = 8;
 
     private final Criteria query;
     private final Runnable goingOn;
@@ -29,6 +32,11 @@ final class SearchBudget {
     SearchBudget(Criteria query, Runnable goingOn) {
         this.query = query;
         this.goingOn = goingOn;
+    }
+
+    /** The work of reading an entry with a value of this length. */
+    static int workOfEntry(int valueLength) {
+        return WORK_OF_KEY + valueLength / 64;
     }
 
     /** Counts from zero, because the search begins to use an index or has given it up. */
@@ -49,7 +57,7 @@ final class SearchBudget {
                                     + fields.stream().map(SortField::toString).collect(Collectors.joining(", "))
                                     + " would help"));
         }
-        work(Detour.ofEntry(valueLength));
+        work(workOfEntry(valueLength));
         examined++;
     }
 

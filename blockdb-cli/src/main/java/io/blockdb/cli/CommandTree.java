@@ -224,7 +224,7 @@ public final class CommandTree {
                 .description("Show this help.")
                 .build());
         if (spec.userObject() instanceof BaseCommand command) {
-command.addOutputOption(spec);
+            command.addOutputOption(spec);
         }
         usage.exitCodeListHeading("%nExit codes:%n").exitCodeList(ExitCode.descriptions());
         if (root) {

@@ -38,7 +38,7 @@ final class SessionTransaction {
      */
     static long commit(Session session) throws IOException {
         Written written = Task.await(end(session).transaction().commit(List.of(), Runnable::run));
-return written == null ? -1 : written.commit().height();
+        return written == null ? -1 : written.commit().height();
     }
 
     /** @throws UsageException if no transaction is open */

@@ -34,7 +34,9 @@ final class TxReceiptCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        Bundle bundle = RemoteSource.required(root(), "tx receipt").ledger(null, cosigned).bundle(id);
+        Bundle bundle = RemoteSource.required(root(), "tx receipt")
+                .ledger(null, cosigned)
+                .bundle(id);
         if (bundle == null) {
             messages()
                     .error("no ledger has a commit of transaction '" + Text.printable(id)

@@ -84,7 +84,8 @@ class ArchitectureTest {
                 layers.put("io.blockdb.cli" + name, i);
             }
         }
-        assertEquals(layers.keySet(), CLASSES.stream().map(JavaClass::getPackageName).collect(Collectors.toSet()));
+        assertEquals(
+                layers.keySet(), CLASSES.stream().map(JavaClass::getPackageName).collect(Collectors.toSet()));
         for (JavaClass type : CLASSES) {
             String own = type.getPackageName();
             for (Dependency use : type.getDirectDependenciesFromSelf()) {

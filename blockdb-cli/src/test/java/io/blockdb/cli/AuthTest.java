@@ -207,8 +207,15 @@ final class AuthTest {
     void throughAServerWithTheTokenOfAnAdmin() throws IOException {
         cli.run("auth", "add-principal", "root", "--role", "admin").done();
         String admin = cli.run("auth", "token", "create", "root").done().strip();
-        ServerConfig config = ServerConfig.of(
-                Map.of("database.data_dir", cli.directory().toString(), "server.port", "0", "auth.enabled", "true", "auth.password_rounds", "100000"));
+        ServerConfig config = ServerConfig.of(Map.of(
+                "database.data_dir",
+                cli.directory().toString(),
+                "server.port",
+                "0",
+                "auth.enabled",
+                "true",
+                "auth.password_rounds",
+                "100000"));
         try (Server server = Server.start(config)) {
             CliHarness remote = new CliHarness(temp.resolve("none"))
                     .unset("BLOCKDB_DATA_DIR")
@@ -268,14 +275,22 @@ final class AuthTest {
             for (CliHarness each : List.of(cli, remote)) {
                 assertTrue(each.run("get", "k", "-t", "t", "-o", "json").done().endsWith(named));
                 assertTrue(each.run("history", "k", "-t", "t").done().contains(named));
-                String table = each.run("history", "k", "-t", "t", "-o", "table").done();
+                String table =
+                        each.run("history", "k", "-t", "t", "-o", "table").done();
                 assertTrue(table.matches("(?s).* AUTHOR +VALUE\n.* root \\(" + id + "\\) +second\n.*"), table);
-                assertFalse(each.run("history", "k", "-t", "t", "-o", "raw").done().contains(id));
+                assertFalse(
+                        each.run("history", "k", "-t", "t", "-o", "raw").done().contains(id));
             }
-            assertTrue(remote.input("get k -t t -o json\n").run("tx", "run", "-").done().contains(named));
-            String unnamed = remote.set("BLOCKDB_TOKEN", reader).run("get", "k", "-t", "t", "-o", "json").done();
+            assertTrue(remote.input("get k -t t -o json\n")
+                    .run("tx", "run", "-")
+                    .done()
+                    .contains(named));
+            String unnamed = remote.set("BLOCKDB_TOKEN", reader)
+                    .run("get", "k", "-t", "t", "-o", "json")
+                    .done();
             assertTrue(unnamed.contains(id) && !unnamed.contains("root"), unnamed);
         }
-        assertTrue(cli.run("get", "k", "-t", "t", "-o", "json", "--verified").out().endsWith(named));
+        assertTrue(
+                cli.run("get", "k", "-t", "t", "-o", "json", "--verified").out().endsWith(named));
     }
 }

@@ -39,6 +39,7 @@ final class JavaExamplesTest {
     private static final Pattern PROGRAM = Pattern.compile("public class (\\w+)");
     private static final String STATEMENTS = """
             import io.blockdb.%s.*;
+            import io.blockdb.access.*;
             import io.blockdb.base.TableName;
             import java.nio.file.*;
             import java.time.*;

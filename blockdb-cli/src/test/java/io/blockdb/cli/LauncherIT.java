@@ -147,9 +147,10 @@ final class LauncherIT {
                 JDK.resolve("bin/java").toString(),
                 "-cp",
                 DISTRIBUTION.resolve("lib") + "/*",
-                RequestTraining.class.getName());
+                RequestTraining.class.getName(),
+"put", "key", "value");
 
-        assertTrue(outcome.err.contains("404"), outcome.err);
+        assertEquals("Successfully stored key-value pair\n", outcome.out, outcome.err);
     }
 
     @Test

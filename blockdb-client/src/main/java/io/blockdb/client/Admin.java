@@ -102,7 +102,8 @@ public final class Admin {
      */
     public IssuedToken createToken(String principal, String label, Duration lifetime) {
         if (lifetime.isNegative() || lifetime.getNano() != 0) {
-            throw new IllegalArgumentException("a token's lifetime is zero or a whole number of seconds, not " + lifetime);
+            throw new IllegalArgumentException(
+                    "a token's lifetime is zero or a whole number of seconds, not " + lifetime);
         }
         return sender.call(AccountCalls.createToken(principal, label, lifetime.toSeconds(), IssuedToken::new));
     }
@@ -208,7 +209,8 @@ public final class Admin {
      * @param longest how long it may take to copy the ledger
      */
     public void addMember(String node, String address, @Nullable String raftAddress, Duration longest) {
-        Fields unused = sender.call(AdminCalls.addMember(node, address, raftAddress).within(longest));
+        Fields unused =
+                sender.call(AdminCalls.addMember(node, address, raftAddress).within(longest));
     }
 
     /**

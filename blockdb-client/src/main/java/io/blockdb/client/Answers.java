@@ -58,7 +58,8 @@ final class Answers {
 
     static Row row(Entry entry) {
         var revision = entry.revision();
-        return new Row(key(entry), revision.value(), revision.sequence(), revision.expiresAt(), revision.erasureSequence());
+        return new Row(
+                key(entry), revision.value(), revision.sequence(), revision.expiresAt(), revision.erasureSequence());
     }
 
     static <T> Page<T> page(Selection.Page page, Function<Entry, T> item) {
@@ -78,12 +79,19 @@ final class Answers {
     }
 
     static Table table(TableInfo info) {
-        return new Table(info.name().toString(), Table.Policy.valueOf(info.policy().name()), info.erasable());
+        return new Table(
+                info.name().toString(), Table.Policy.valueOf(info.policy().name()), info.erasable());
     }
 
     static Index index(IndexInfo info) {
         return new Index(
-                info.table().toString(), info.name(), info.fields(), info.unique(), info.indexed(), info.entries(), info.bytes());
+                info.table().toString(),
+                info.name(),
+                info.fields(),
+                info.unique(),
+                info.indexed(),
+                info.entries(),
+                info.bytes());
     }
 
     static VerifyResult verified(Fields report) throws IOException, MalformedException {

@@ -114,7 +114,8 @@ public final class Batch {
             writes.add(new Write(key.tableName(), key.bytes(), each.value(), each.ttlSeconds(), 0, left.remove(key)));
         }
         if (!left.isEmpty()) {
-            throw new IllegalArgumentException("the batch has a condition on " + left.keySet() + " and does not write it");
+            throw new IllegalArgumentException(
+                    "the batch has a condition on " + left.keySet() + " and does not write it");
         }
         if (writes.isEmpty()) {
             throw new IllegalArgumentException("the batch is empty");

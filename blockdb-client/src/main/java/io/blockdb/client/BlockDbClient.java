@@ -84,7 +84,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been written
      */
     public Commit put(Key key, byte[] value) {
-        return write(new Batch().put(key, value));
+        return sender.await(writes.of(new Batch().put(key, value), false));
     }
 
     /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
@@ -94,7 +94,7 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** Like {@link #put(Key, byte[])}, without waiting. */
     public CompletableFuture<Commit> putAsync(Key key, byte[] value) {
-        return writeAsync(new Batch().put(key, value));
+        return sender.start(writes.of(new Batch().put(key, value), false));
     }
 
     /**
@@ -104,12 +104,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been deleted
      */
     public Commit delete(Key key) {
-        return write(new Batch().delete(key));
+        return sender.await(writes.of(new Batch().delete(key), false));
     }
 
     /** Like {@link #delete}, without waiting. */
     public CompletableFuture<Commit> deleteAsync(Key key) {
-        return writeAsync(new Batch().delete(key));
+        return sender.start(writes.of(new Batch().delete(key), false));
     }
 
     /**
@@ -120,12 +120,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if the whole batch may have been written
      */
     public Commit write(Batch batch) {
-        return sender.await(writes.of(batch));
+        return sender.await(writes.of(batch, true));
     }
 
     /** Like {@link #write}, without waiting. */
     public CompletableFuture<Commit> writeAsync(Batch batch) {
-        return sender.start(writes.of(batch));
+        return sender.start(writes.of(batch, true));
     }
 
     /**
@@ -164,7 +164,9 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** All tables. */
     public List<Table> tables() {
-        return sender.call(EntryCalls.tables(null, false)).tables().stream().map(table -> writes.learned(table.info())).toList();
+        return sender.call(EntryCalls.tables(null, false)).tables().stream()
+                .map(table -> writes.learned(table.info()))
+                .toList();
     }
 
     /**
@@ -174,7 +176,7 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public Table createTable(Table table) {
         TablePolicy policy = TablePolicy.valueOf(table.policy().name());
-return writes.table(AdminCalls.createTable(table.name(), policy, table.erasable()));
+        return writes.table(AdminCalls.createTable(table.name(), policy, table.erasable()));
     }
 
     /**
@@ -220,7 +222,8 @@ return writes.table(AdminCalls.createTable(table.name(), policy, table.erasable(
     }
 
     private Function<Errand, CompletableFuture<Optional<Revision>>> getting(Key key, @Nullable Object at) {
-        Call<Optional<Map.Entry<LedgerId, Revision>>> call = EntryCalls.get(key.tableName(), key.bytes(), at, Detail.AUTHOR)
+        Call<Optional<Map.Entry<LedgerId, Revision>>> call = EntryCalls.get(
+                        key.tableName(), key.bytes(), at, Detail.AUTHOR)
                 .map(entry -> Map.entry(LedgerId.parse(entry.ledger()), Answers.revision(entry)))
                 .orEmpty(ErrorCode.NOT_FOUND);
         return errand -> errand.send(call)
@@ -249,12 +252,14 @@ return writes.table(AdminCalls.createTable(table.name(), policy, table.erasable(
 
     /** Like {@link #scanPage}, without waiting. */
     public CompletableFuture<Page<Row>> scanPageAsync(Scan scan, @Nullable String cursor) {
-        return sender.start(errand -> errand.send(scan.page(Detail.VALUE, cursor).map(Answers::rows)));
+        return sender.start(
+                errand -> errand.send(scan.page(Detail.VALUE, cursor).map(Answers::rows)));
     }
 
     /** Like {@link #scan}, but without the values, which the server does not read. */
     public Iterable<Key> keys(Scan scan) {
-        return () -> new Listing<>(cursor -> sender.call(scan.page(Detail.KEY, cursor).map(Answers::keys)));
+        return () -> new Listing<>(
+                cursor -> sender.call(scan.page(Detail.KEY, cursor).map(Answers::keys)));
     }
 
     /**
@@ -262,8 +267,9 @@ return writes.table(AdminCalls.createTable(table.name(), policy, table.erasable(
      * requests.
      */
     public long count(Scan scan) {
-        Iterable<Long> parts = () -> new Listing<>(cursor -> sender.call(scan.count(cursor).map(part -> new Page<>(List.of(part.count()), part.cursor()))));
-return StreamSupport.stream(parts.spliterator(), false).reduce(0L, Long::sum);
+        Iterable<Long> parts = () -> new Listing<>(cursor ->
+                sender.call(scan.count(cursor).map(part -> new Page<>(List.of(part.count()), part.cursor()))));
+        return StreamSupport.stream(parts.spliterator(), false).reduce(0L, Long::sum);
     }
 
     /**
@@ -271,7 +277,10 @@ return StreamSupport.stream(parts.spliterator(), false).reduce(0L, Long::sum);
      * written. Pages are fetched as in {@link #scan}.
      */
     public Iterable<Revision> history(Key key) {
-        return () -> new Listing<>(cursor -> sender.call(EntryCalls.history(key.tableName(), key.bytes(), cursor, null).map(page -> Answers.page(page, Answers::revision)).orEmpty(ErrorCode.NOT_FOUND)).orElse(new Page<>(List.of(), null)));
+        return () -> new Listing<>(cursor -> sender.call(EntryCalls.history(key.tableName(), key.bytes(), cursor, null)
+                        .map(page -> Answers.page(page, Answers::revision))
+                        .orEmpty(ErrorCode.NOT_FOUND))
+                .orElse(new Page<>(List.of(), null)));
     }
 
     /**
@@ -314,7 +323,8 @@ return StreamSupport.stream(parts.spliterator(), false).reduce(0L, Long::sum);
      */
     public VerifyResult verify(Duration longest) {
         Checkpoint remembered = trusted == null ? null : trusted.remembered();
-return sender.call(AdminCalls.verify(VerifyScope.ALL, remembered).within(longest).map(Answers::verified));
+        return sender.call(
+                AdminCalls.verify(VerifyScope.ALL, remembered).within(longest).map(Answers::verified));
     }
 
     // ---- Finding by content
@@ -331,12 +341,14 @@ return sender.call(AdminCalls.verify(VerifyScope.ALL, remembered).within(longest
      * @throws RefusedException if the search cannot be parsed, or needs more than {@link Find#scanLimit} entries
      */
     public Found findPage(Find find, @Nullable String cursor) {
-        return sender.call(find.page(Detail.VALUE, cursor).map(page -> new Found(Answers.rows(page), page.index(), page.examined())));
+        return sender.call(find.page(Detail.VALUE, cursor)
+                .map(page -> new Found(Answers.rows(page), page.index(), page.examined())));
     }
 
     /** Like {@link #find}, but without the values. */
     public Iterable<Key> keys(Find find) {
-        return () -> new Listing<>(cursor -> sender.call(find.page(Detail.KEY, cursor).map(Answers::keys)));
+        return () -> new Listing<>(
+                cursor -> sender.call(find.page(Detail.KEY, cursor).map(Answers::keys)));
     }
 
     /** The number of entries that a search finds. The server counts them. */

@@ -173,6 +173,6 @@ public final class BlockDbClientBuilder {
             http.sslContext(tls);
         }
         HttpTransport transport = new HttpTransport(http.build(), tokens, timeout, patience, answerLengthMax, timing);
-return new BlockDbClient(new Sender(urls, transport), keys, store);
+        return new BlockDbClient(new Sender(urls, transport), keys, store);
     }
 }

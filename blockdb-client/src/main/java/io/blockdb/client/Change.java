@@ -48,7 +48,16 @@ public record Change(
         try {
             EntryCalls.Watched watched = EntryCalls.watched(event);
             Entry entry = watched.entry();
-            return new Change(event.id(), Answers.key(entry), Answers.isDeletion(entry), entry.revision().value(), entry.revision().sequence(), watched.height(), watched.timestamp(), watched.author(), entry.ledger().isEmpty() ? null : entry.ledger());
+            return new Change(
+                    event.id(),
+                    Answers.key(entry),
+                    Answers.isDeletion(entry),
+                    entry.revision().value(),
+                    entry.revision().sequence(),
+                    watched.height(),
+                    watched.timestamp(),
+                    watched.author(),
+                    entry.ledger().isEmpty() ? null : entry.ledger());
         } catch (IOException | IllegalArgumentException e) {
             throw new MalformedAnswerException(String.valueOf(e.getMessage()), e);
         }

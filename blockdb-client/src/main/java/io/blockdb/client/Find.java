@@ -95,6 +95,10 @@ public final class Find {
     }
 
     private Selection selection() {
-        return Selection.find(table, (String) parameters.getOrDefault("where", ""), (String) parameters.getOrDefault("order", ""), (Long) parameters.get("scan_limit"));
+        return Selection.find(
+                table,
+                (String) parameters.getOrDefault("where", ""),
+                (String) parameters.getOrDefault("order", ""),
+                (Long) parameters.get("scan_limit"));
     }
 }

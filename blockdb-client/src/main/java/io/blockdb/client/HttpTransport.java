@@ -40,7 +40,8 @@ record HttpTransport(
     @Override
     public CompletableFuture<Answer> exchange(URI server, Request request, @Nullable String token) {
         Duration longest = Objects.requireNonNullElse(request.timeout(), timeout);
-        CompletableFuture<HttpResponse<byte[]>> sent = send(server, request, token, head -> new BoundedBody(answerLengthMax));
+        CompletableFuture<HttpResponse<byte[]>> sent =
+                send(server, request, token, head -> new BoundedBody(answerLengthMax));
         CompletableFuture<Answer> answer = new CompletableFuture<>();
         // The timeout is set on a copy, because only cancelling the original ends the exchange.
         CompletableFuture<?> unused = sent.copy()
@@ -63,7 +64,9 @@ record HttpTransport(
                 .header("User-Agent", "blockdb-client")
                 .method(
                         request.method(),
-                        body == null ? HttpRequest.BodyPublishers.noBody() : HttpRequest.BodyPublishers.ofByteArray(body));
+                        body == null
+                                ? HttpRequest.BodyPublishers.noBody()
+                                : HttpRequest.BodyPublishers.ofByteArray(body));
         request.headers(token).forEach(builder::header);
         return http.sendAsync(builder.build(), handler);
     }
@@ -81,7 +84,8 @@ record HttpTransport(
             return cause;
         }
         // The JDK has no separate exception for an answer that is not TLS.
-        boolean plain = cause instanceof SSLException && String.valueOf(cause.getMessage()).contains("nrecognized SSL message");
+        boolean plain = cause instanceof SSLException
+                && String.valueOf(cause.getMessage()).contains("nrecognized SSL message");
         CallException.Kind kind = plain || cause instanceof SSLHandshakeException
                 ? CallException.Kind.UNUSABLE
                 : cause instanceof ConnectException || cause instanceof HttpConnectTimeoutException
@@ -91,7 +95,8 @@ record HttpTransport(
                 ? "no answer within " + longest.toMillis() + " ms"
                 : plain
                         ? "the server does not use TLS at this address: use http:// instead of https://"
-                        : cause.getClass().getSimpleName() + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
+                        : cause.getClass().getSimpleName()
+                                + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
         return new CallException(kind, request, request + " at " + server + ": " + what, cause);
     }
 

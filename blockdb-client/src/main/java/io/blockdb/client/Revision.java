@@ -33,7 +33,16 @@ public record Revision(
         String author,
         @Nullable String authorName) {
     /** A revision without an author. */
-    public Revision(Key key, boolean deletion, byte @Nullable [] value, long sequence, long height, Hash blockHash, long timestamp, long expiresAt, long erasureSequence) {
+    public Revision(
+            Key key,
+            boolean deletion,
+            byte @Nullable [] value,
+            long sequence,
+            long height,
+            Hash blockHash,
+            long timestamp,
+            long expiresAt,
+            long erasureSequence) {
         this(key, deletion, value, sequence, height, blockHash, timestamp, expiresAt, erasureSequence, "", null);
     }
 

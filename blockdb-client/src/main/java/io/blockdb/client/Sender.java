@@ -112,17 +112,16 @@ final class Sender {
     private static BlockDbClientException translated(CallException failure) {
         Problem problem = failure.problem();
         String message = String.valueOf(failure.getMessage());
-        BlockDbClientException reason =
-                switch (failure.kind()) {
-                    case UNUSABLE, NOT_SENT, UNANSWERED -> new UnreachableException(message, failure.getCause());
-                    case REFUSED -> new RefusedException(Objects.requireNonNull(problem));
-                    case MALFORMED ->
-                        new MalformedAnswerException(
-                                problem != null && problem.status() >= 300
-                                        ? message + ": a redirect is not followed; give the client its target"
-                                        : message,
-                                failure.getCause());
-                };
+        BlockDbClientException reason = switch (failure.kind()) {
+            case UNUSABLE, NOT_SENT, UNANSWERED -> new UnreachableException(message, failure.getCause());
+            case REFUSED -> new RefusedException(Objects.requireNonNull(problem));
+            case MALFORMED ->
+                new MalformedAnswerException(
+                        problem != null && problem.status() >= 300
+                                ? message + ": a redirect is not followed; give the client its target"
+                                : message,
+                        failure.getCause());
+        };
         return failure.isInDoubt() ? OutcomeUnknownException.of(failure.request(), reason) : reason;
     }
 

@@ -40,7 +40,8 @@ public final class Transaction implements AutoCloseable {
     }
 
     /** Runs work in a transaction and commits it. After a setback it does so again, until the time is over. */
-    static <T extends @Nullable Object> T repeat(Sender sender, Supplier<Transaction> begin, Function<Transaction, T> work) {
+    static <T extends @Nullable Object> T repeat(
+            Sender sender, Supplier<Transaction> begin, Function<Transaction, T> work) {
         Backoff backoff = sender.transport().patience();
         while (true) {
             Transaction transaction = begin.get();
@@ -94,7 +95,8 @@ public final class Transaction implements AutoCloseable {
             throw new IllegalArgumentException("a transaction scans only its own state, and only forwards");
         }
         TableName table = TableName.of(scan.table());
-        return () -> new Listing<>(cursor -> call(calls.scan(table, scan.range(), Detail.VALUE, cursor).map(Answers::rows)));
+        return () -> new Listing<>(cursor ->
+                call(calls.scan(table, scan.range(), Detail.VALUE, cursor).map(Answers::rows)));
     }
 
     /** Puts a key at the commit. */

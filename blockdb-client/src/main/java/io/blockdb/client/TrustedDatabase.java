@@ -68,14 +68,17 @@ final class TrustedDatabase {
         if (related.contains(answered)) {
             return CompletableFuture.completedFuture(answered);
         }
-        return server.sender().start(errand -> errand.send(ProofCalls.USUAL.layout())).thenAccept(receipt -> {
-            List<LedgerId> named =
-                    receipt.map(each -> ServedProofs.layout(each).ledgers()).orElse(List.of());
-            if (!named.contains(answered) || !named.containsAll(given.ledgers())) {
-                throw anotherDatabase("the server's ledger is " + answered);
-            }
-            related = named;
-        });
+        return server.sender()
+                .start(errand -> errand.send(ProofCalls.USUAL.layout()))
+                .thenAccept(receipt -> {
+                    List<LedgerId> named = receipt.map(
+                                    each -> ServedProofs.layout(each).ledgers())
+                            .orElse(List.of());
+                    if (!named.contains(answered) || !named.containsAll(given.ledgers())) {
+                        throw anotherDatabase("the server's ledger is " + answered);
+                    }
+                    related = named;
+                });
     }
 
     private UnprovedException anotherDatabase(String found) {
@@ -174,25 +177,27 @@ final class TrustedDatabase {
 
     Optional<ProvedReceipt> receipt(LedgerId id, long sequence) {
         LedgerId named = id.equals(ledgers().first()) ? null : id;
-        return receipt(
-                id,
-                from -> from.of(named).receipt(sequence),
-                receipt -> receipt.sequence() == sequence);
+        return receipt(id, from -> from.of(named).receipt(sequence), receipt -> receipt.sequence() == sequence);
     }
 
-    private Optional<ProvedReceipt> receipt(LedgerId id, Function<ServedProofs, Call<Receipt>> call, Predicate<Receipt> wanted) {
+    private Optional<ProvedReceipt> receipt(
+            LedgerId id, Function<ServedProofs, Call<Receipt>> call, Predicate<Receipt> wanted) {
         Function<ServedProofs, Optional<ProvedReceipt>> proof = from -> {
             TrustedLedger ledger = ledger(id, from);
             Checkpoint before = ledger.remembered();
-            return server.sender().call(call.apply(from).orEmpty(ErrorCode.NOT_FOUND)).map(receipt -> {
-                if (!wanted.test(receipt)) {
-                    throw new UnprovedException(
-                            "the receipt is for a different entry than the one requested", receipt.toJson(), null);
-                }
-                ProvedReceipt proved = ledger.check(receipt, before);
-                checkShard(id, proved.entry().table(), receipt.key(), receipt::toJson);
-                return proved;
-            });
+            return server.sender()
+                    .call(call.apply(from).orEmpty(ErrorCode.NOT_FOUND))
+                    .map(receipt -> {
+                        if (!wanted.test(receipt)) {
+                            throw new UnprovedException(
+                                    "the receipt is for a different entry than the one requested",
+                                    receipt.toJson(),
+                                    null);
+                        }
+                        ProvedReceipt proved = ledger.check(receipt, before);
+                        checkShard(id, proved.entry().table(), receipt.key(), receipt::toJson);
+                        return proved;
+                    });
         };
         try {
             return cosignedIfNeeded(proof);
@@ -216,7 +221,8 @@ final class TrustedDatabase {
 
     ProvedBundle bundle(String transaction) {
         Keyring keys = ledgers().keys();
-        ProvedBundle proved = cosignedIfNeeded(from -> verified(server.sender().call(from.of(null).bundle(transaction)), keys));
+        ProvedBundle proved = cosignedIfNeeded(
+                from -> verified(server.sender().call(from.of(null).bundle(transaction)), keys));
         Bundle bundle = proved.bundle();
         if (!proved.transaction().id().equals(transaction)) {
             throw new UnprovedException(

@@ -139,9 +139,9 @@ public final class Watch implements AutoCloseable {
         switch (event.type()) {
             case ServerEvent.PLACE -> lastEventId = event.id();
             case "error" -> {
-disconnect();
-refused(Problem.of(event));
-}
+                disconnect();
+                refused(Problem.of(event));
+            }
             case "entry" -> {
                 Change change = Change.of(event);
                 if (!event.id().isEmpty()) {
@@ -189,7 +189,10 @@ refused(Problem.of(event));
 
     private @Nullable EventStream connect(URI base) throws IOException, InterruptedException {
         int eventLengthMax = transport.answerLengthMax();
-CompletableFuture<HttpResponse<Opened>> opening = transport.send(base, request.resuming(lastEventId), transport.token(),
+        CompletableFuture<HttpResponse<Opened>> opening = transport.send(
+                base,
+                request.resuming(lastEventId),
+                transport.token(),
                 answer -> answer.statusCode() == 200
                         ? BodySubscribers.mapping(
                                 new EventStream(eventLengthMax), events -> new Opened(events, new byte[0]))
@@ -234,9 +237,9 @@ CompletableFuture<HttpResponse<Opened>> opening = transport.send(base, request.r
     private void refused(Problem problem) throws InterruptedException {
         RefusedException refusal = new RefusedException(problem);
         if (!problem.isPassing()) {
-throw refusal;
-}
-pause(problem.retryAfter(), refusal);
+            throw refusal;
+        }
+        pause(problem.retryAfter(), refusal);
     }
 
     private void pause(@Nullable Duration atLeast, BlockDbClientException reason) throws InterruptedException {

@@ -33,10 +33,11 @@ final class Writes {
         this.trusted = trusted;
     }
 
-    Function<Errand, CompletableFuture<Commit>> of(Batch batch) {
+    Function<Errand, CompletableFuture<Commit>> of(Batch batch, boolean asBatch) {
         List<Write> writes = batch.writes();
-        Call<Commit> call = Writer.call(writes).in(ledger).map(Answers::commit);
-        return errand -> writer.send(errand, call, writes, batch.idempotencyKey()).thenCompose(this::checked);
+        Call<Commit> call = Writer.call(writes, asBatch).in(ledger).map(Answers::commit);
+        return errand ->
+                writer.send(errand, call, writes, batch.idempotencyKey()).thenCompose(this::checked);
     }
 
     /** The write is done, so it does not fail because a further question about its ledger gets no answer. */

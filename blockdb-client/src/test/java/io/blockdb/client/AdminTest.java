@@ -53,16 +53,22 @@ class AdminTest {
             token = db.principals().createToken(root.id(), "", 0, "").text().reveal();
         }
         server = Server.start(ServerConfig.of(Map.of(
-                "database.data_dir", temp.resolve("data").toString(),
-                "database.backup_dir", temp.resolve("backups").toString(),
-                "server.port", "0",
-                "auth.enabled", "true")));
+                "database.data_dir",
+                temp.resolve("data").toString(),
+                "database.backup_dir",
+                temp.resolve("backups").toString(),
+                "server.port",
+                "0",
+                "auth.enabled",
+                "true")));
         client = clientWith(token);
         admin = client.admin();
     }
 
     private BlockDbClient clientWith(String secret) {
-        return BlockDbClient.builder("http://127.0.0.1:" + server.port()).token(secret).build();
+        return BlockDbClient.builder("http://127.0.0.1:" + server.port())
+                .token(secret)
+                .build();
     }
 
     @AfterAll
@@ -80,15 +86,22 @@ class AdminTest {
         assertFalse(issued.toString().contains(issued.secret()));
         try (BlockDbClient ada = clientWith(issued.secret())) {
             ada.put(key, "v");
-            assertEquals(403, assertThrows(RefusedException.class, ada.admin()::principals).status());
+            assertEquals(
+                    403,
+                    assertThrows(RefusedException.class, ada.admin()::principals)
+                            .status());
             assertEquals(List.of(), admin.revoke(id, Grant.of(Role.WRITER)).grants());
             admin.revokeToken(issued.token().id());
-            assertEquals(401, assertThrows(RefusedException.class, () -> ada.put(key, "v")).status());
+            assertEquals(
+                    401,
+                    assertThrows(RefusedException.class, () -> ada.put(key, "v"))
+                            .status());
         }
         admin.setPassword(id, "correct horse".toCharArray());
         admin.removePrincipal(id);
 
-        for (Revision revision : List.of(client.get(key).orElseThrow(), client.history(key).iterator().next())) {
+        for (Revision revision : List.of(
+                client.get(key).orElseThrow(), client.history(key).iterator().next())) {
             assertEquals(id, revision.author());
             assertEquals("ada", revision.authorName());
         }
@@ -100,8 +113,10 @@ class AdminTest {
     void aReaderSeesOnlyTheIdOfAnAuthor() {
         Key key = Key.of("by root");
         client.put(key, "v");
-        String id = admin.grant(admin.addPrincipal("bob").id(), Grant.of(Role.READER)).id();
-        try (BlockDbClient bob = clientWith(admin.createToken(id, "", Duration.ZERO).secret())) {
+        String id = admin.grant(admin.addPrincipal("bob").id(), Grant.of(Role.READER))
+                .id();
+        try (BlockDbClient bob =
+                clientWith(admin.createToken(id, "", Duration.ZERO).secret())) {
             Revision seen = bob.get(key).orElseThrow();
             assertEquals(client.get(key).orElseThrow().author(), seen.author());
             assertNull(seen.authorName());
@@ -116,7 +131,9 @@ class AdminTest {
         client.put(key, "public");
         Instant then = Instant.EPOCH.plus(first.timestamp(), ChronoUnit.MICROS);
         assertEquals("secret", client.getAt(key, then).orElseThrow().text());
-        assertEquals("secret", client.scan(Scan.of("people").at(then)).iterator().next().text());
+        assertEquals(
+                "secret",
+                client.scan(Scan.of("people").at(then)).iterator().next().text());
 
         assertEquals(true, admin.erase(key, first.sequence(), "asked", MINUTE).get("carried_out"));
 
@@ -153,7 +170,9 @@ class AdminTest {
                     List.of(
                             "POST /cluster/add {\"node_id\":\"n4\",\"address\":\"four:8080\",\"raft_address\":\"four:9090\"}",
                             "DELETE /cluster/remove/n4 "),
-                    front.requests.stream().map(each -> each.method() + " " + each.path() + " " + each.text()).toList());
+                    front.requests.stream()
+                            .map(each -> each.method() + " " + each.path() + " " + each.text())
+                            .toList());
         }
     }
 
@@ -174,7 +193,9 @@ class AdminTest {
         private Program() {}
 
         public static String run(int port, String token) {
-            try (BlockDbClient client = BlockDbClient.builder("http://127.0.0.1:" + port).token(token).build()) {
+            try (BlockDbClient client = BlockDbClient.builder("http://127.0.0.1:" + port)
+                    .token(token)
+                    .build()) {
                 Key key = Key.of("alone", "k");
                 client.put(key, "v");
                 client.createIndex("alone", "by_a", "a");

@@ -45,7 +45,8 @@ class RemoteStoreTest extends StoreContract {
     void start(@TempDir Path temp) throws IOException {
         server = Servers.start(temp);
         Duration minute = Duration.ofMinutes(1);
-        HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        HttpClient http =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         sender = new Sender(
                 List.of(URI.create("http://127.0.0.1:" + server.port())),
                 new HttpTransport(http, () -> null, minute, minute, 1 << 20, Timing.SYSTEM));
@@ -78,9 +79,11 @@ class RemoteStoreTest extends StoreContract {
         TableName table = TableName.of("erased");
         store.define(new Operation.CreateTable(table, TablePolicy.VERSIONED, true), "");
         long sequence = write(new WriteBatch().put(table, KEY, KEY)).commit().sequence();
-        long erasure = store.ask(AdminCalls.erase(table, KEY, sequence, "asked", null)).number("sequence_number");
+        long erasure =
+                store.ask(AdminCalls.erase(table, KEY, sequence, "asked", null)).number("sequence_number");
 
-        Revision found = Task.await(store.read(At.NOW)).get(table, KEY, Detail.VALUE).revision();
+        Revision found =
+                Task.await(store.read(At.NOW)).get(table, KEY, Detail.VALUE).revision();
 
         assertEquals(Revision.State.ERASED, found.state());
         assertEquals(sequence, found.sequence());
@@ -101,7 +104,9 @@ class RemoteStoreTest extends StoreContract {
 
         Matches next = now.find(query.after(position), Detail.KEY, () -> {});
 
-        assertEquals(List.of(1, 2), next.hits().stream().map(hit -> (int) hit.key()[0]).toList());
+        assertEquals(
+                List.of(1, 2),
+                next.hits().stream().map(hit -> (int) hit.key()[0]).toList());
     }
 
     @Test

@@ -95,6 +95,7 @@ class RetryTest {
         client.write(new Batch().put(Key.of("k"), "v").idempotencyKey("mine"));
         assertEquals("key-1", front.requests.get(0).headers().get("Idempotency-Key"));
         assertTrue(front.requests.get(0).text().contains("\"ttl_seconds\":3"));
+        assertEquals(2, front.count("POST", "/api/v1/batch"));
         assertEquals("mine", front.requests.get(1).headers().get("Idempotency-Key"));
     }
 

@@ -178,7 +178,8 @@ class ShardedClientTest {
     @Test
     void refusesAChangedLayoutAndTheBundleOfAnotherTransaction() throws Exception {
         String transaction = writeBoth("forged").transaction();
-        String changed = Base64.getEncoder().encodeToString(new ShardLayout(layout.replicas() + 1, layout.firstKeys()).encode());
+        String changed =
+                Base64.getEncoder().encodeToString(new ShardLayout(layout.replicas() + 1, layout.firstKeys()).encode());
         front.doing((request, self) -> {
             Front.Reply reply = self.passOn(request);
             return reply.withText(reply.text().replace(Base64.getEncoder().encodeToString(layout.encode()), changed));

@@ -61,7 +61,9 @@ class TransactionTest {
     }
 
     private List<String> values(Key key) {
-        return StreamSupport.stream(client.history(key).spliterator(), false).map(Revision::text).toList();
+        return StreamSupport.stream(client.history(key).spliterator(), false)
+                .map(Revision::text)
+                .toList();
     }
 
     /** Loses the requests whose path has an ending, or only their answers. */
@@ -83,8 +85,12 @@ class TransactionTest {
             }
             assertTrue(tx.get(bob).isEmpty());
             assertEquals(-1, tx.get(Key.of(table, "new100")).orElseThrow().sequence());
-            assertEquals(102, StreamSupport.stream(tx.scan(Scan.of(table)).spliterator(), false).count());
-            assertThrows(IllegalArgumentException.class, () -> tx.scan(Scan.of(table).reversed()));
+            assertEquals(
+                    102,
+                    StreamSupport.stream(tx.scan(Scan.of(table)).spliterator(), false)
+                            .count());
+            assertThrows(
+                    IllegalArgumentException.class, () -> tx.scan(Scan.of(table).reversed()));
             assertEquals(2, client.count(Scan.of(table)));
 
             Commit commit = tx.commit().orElseThrow();
@@ -155,7 +161,9 @@ class TransactionTest {
         lose("/commit", true);
         try (Transaction tx = client.begin()) {
             tx.put(ada, "1");
-            assertEquals(tx.commit().orElseThrow().height(), client.get(ada).orElseThrow().height());
+            assertEquals(
+                    tx.commit().orElseThrow().height(),
+                    client.get(ada).orElseThrow().height());
         }
         assertEquals(List.of("100", "1"), values(ada));
     }
@@ -166,7 +174,8 @@ class TransactionTest {
         try (Transaction tx = client.begin()) {
             tx.put(ada, "1");
             front.passOn(new Front.Request("POST", "/api/v1/tx/" + tx.id() + "/rollback", Map.of(), new byte[0]));
-            assertTrue(assertThrows(RefusedException.class, () -> tx.put(bob, "1")).isTransactionConflict());
+            assertTrue(
+                    assertThrows(RefusedException.class, () -> tx.put(bob, "1")).isTransactionConflict());
             assertTrue(assertThrows(RefusedException.class, tx::commit).isTransactionConflict());
         }
     }

@@ -131,7 +131,12 @@ class WatchTest {
     void asksForOneLedger() {
         assertEquals(
                 "/api/v1/watch?table=t&ledger=b&from=3&encoding=base64",
-                WatchRequest.of("t").inLedger("b").from(3).withoutValues().resuming(null).path());
+                WatchRequest.of("t")
+                        .inLedger("b")
+                        .from(3)
+                        .withoutValues()
+                        .resuming(null)
+                        .path());
     }
 
     @Test

@@ -101,7 +101,8 @@ class HostedStoresTest {
         @BeforeAll
         void logIn() throws IOException {
             admin = node.principals().add("grace", List.of(Grant.of(Role.ADMIN)), "");
-            String token = node.principals().createToken(admin.id(), "", 0, "").text().reveal();
+            String token =
+                    node.principals().createToken(admin.id(), "", 0, "").text().reveal();
             Gate gate = new Gate(ServerConfig.of(Map.of("auth.enabled", "true")).auth(), node, InstantSource.system());
             RequestFacts facts = new RequestFacts("1", "GET", "/", "127.0.0.1", "Bearer " + token);
             store = gate.guard(facts, gate.admit(facts, false), Runnable::run).store();

@@ -65,7 +65,8 @@ public abstract class StoreContract {
 
     private TableName table(TablePolicy policy) throws IOException {
         TableName name = TableName.of("t" + tables++);
-        assertFalse(store().define(new Operation.CreateTable(name, policy, false), "").existing());
+        assertFalse(store().define(new Operation.CreateTable(name, policy, false), "")
+                .existing());
         return name;
     }
 
@@ -101,7 +102,9 @@ public abstract class StoreContract {
     }
 
     private static @Nullable String text(@Nullable Entry entry) {
-        return entry == null || entry.revision().value() == null ? null : new String(entry.revision().value(), UTF_8);
+        return entry == null || entry.revision().value() == null
+                ? null
+                : new String(entry.revision().value(), UTF_8);
     }
 
     private static List<String> keys(Entries entries) throws IOException {
@@ -149,7 +152,8 @@ public abstract class StoreContract {
         assertFails(ErrorCode.NOT_FOUND, () -> write(new WriteBatch().delete(versioned, bytes("k"))));
         assertFails(
                 ErrorCode.CONFLICT,
-                () -> write(new WriteBatch().put(versioned, bytes("k"), bytes("v")).expect(versioned, bytes("k"), 1)));
+                () -> write(
+                        new WriteBatch().put(versioned, bytes("k"), bytes("v")).expect(versioned, bytes("k"), 1)));
         assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.DeleteIndex(once, "none"), ""));
 
         assertEquals(List.of("k"), keys(read(At.NOW).scan(Scan.of(once, KeyRange.all(), Detail.KEY))));
@@ -175,7 +179,8 @@ public abstract class StoreContract {
 
         assertEquals(List.of("k02", "k03", "k04", "k05"), keys(now.scan(Scan.of(table, range, Detail.KEY))));
         assertEquals(
-                List.of("k05", "k04", "k03", "k02"), keys(now.scan(new Scan(table, range, Detail.VALUE, true, false, 1))));
+                List.of("k05", "k04", "k03", "k02"),
+                keys(now.scan(new Scan(table, range, Detail.VALUE, true, false, 1))));
         try (Entries entries = now.scan(Scan.of(table, range, Detail.AUTHOR))) {
             assertTrue(entries.next());
             assertEquals("{\"n\":2}", text(entries.entry()));
@@ -192,12 +197,17 @@ public abstract class StoreContract {
 
         Moment past = read(At.NOW.cut(before));
 
-        assertEquals(KEYS, keys(past.scan(Scan.of(table, KeyRange.all(), Detail.KEY))).size());
+        assertEquals(
+                KEYS,
+                keys(past.scan(Scan.of(table, KeyRange.all(), Detail.KEY))).size());
         assertEquals("{\"n\":1}", text(past.get(table, bytes(key(1)), Detail.VALUE)));
         assertEquals("later", text(get(table, key(1))));
         assertNull(get(table, key(0)));
-        Cut future = new Cut(before.heights().stream().map(height -> height + 1_000_000).toList());
-        assertFails(ErrorCode.NOT_FOUND, () -> keys(read(At.NOW.cut(future)).scan(Scan.of(table, KeyRange.all(), Detail.KEY))));
+        Cut future = new Cut(
+                before.heights().stream().map(height -> height + 1_000_000).toList());
+        assertFails(
+                ErrorCode.NOT_FOUND,
+                () -> keys(read(At.NOW.cut(future)).scan(Scan.of(table, KeyRange.all(), Detail.KEY))));
     }
 
     @Test
@@ -214,7 +224,9 @@ public abstract class StoreContract {
         assertEquals("1", text(first.revisions().get(0)));
         assertEquals(Revision.State.DELETED, first.revisions().get(1).revision().state());
         assertEquals(author(), first.revisions().get(1).author());
-        assertEquals(List.of("3"), second.revisions().stream().map(StoreContract::text).toList());
+        assertEquals(
+                List.of("3"),
+                second.revisions().stream().map(StoreContract::text).toList());
         assertEquals(-1, second.next());
     }
 
@@ -229,7 +241,9 @@ public abstract class StoreContract {
 
         assertEquals(3, first.hits().size());
         assertEquals("{\"n\":11}", text(first.hits().get(0).entry().run()));
-        assertEquals(List.of("k08", "k07"), second.hits().stream().map(hit -> new String(hit.key(), UTF_8)).toList());
+        assertEquals(
+                List.of("k08", "k07"),
+                second.hits().stream().map(hit -> new String(hit.key(), UTF_8)).toList());
         assertNull(second.next());
         assertEquals(5, now.find(query.counting(), Detail.KEY, () -> {}).count());
     }
@@ -258,7 +272,9 @@ public abstract class StoreContract {
             transaction.delete(table, bytes(key(i)));
         }
 
-        assertEquals(-1, transaction.get(table, bytes(key(0)), Detail.VALUE).revision().sequence());
+        assertEquals(
+                -1,
+                transaction.get(table, bytes(key(0)), Detail.VALUE).revision().sequence());
         assertEquals(List.of("k00", "k01"), keys(transaction.scan(table, KeyRange.all(), Detail.VALUE)));
         assertEquals("{\"n\":0}", text(get(table, key(0))));
         assertNotNull(Task.await(transaction.commit(List.of(), Runnable::run)));
@@ -316,7 +332,9 @@ public abstract class StoreContract {
         }
 
         assertEquals("v", text(transaction.get(table, bytes("short"), Detail.PLACE)));
-        assertEquals(KEYS + 1, keys(transaction.scan(table, KeyRange.all(), Detail.VALUE)).size());
+        assertEquals(
+                KEYS + 1,
+                keys(transaction.scan(table, KeyRange.all(), Detail.VALUE)).size());
         assertNull(Task.await(transaction.commit(List.of(), Runnable::run)));
     }
 }

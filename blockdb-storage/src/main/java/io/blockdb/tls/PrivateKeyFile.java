@@ -47,7 +47,8 @@ public final class PrivateKeyFile {
      * @param unlock what the user can do about an encrypted key without a password
      * @throws TlsException if the file contains no key, cannot be read, or contains the key of another certificate
      */
-    public static PrivateKey read(Path file, @Nullable String password, String unlock, PublicKey certified) throws IOException {
+    public static PrivateKey read(Path file, @Nullable String password, String unlock, PublicKey certified)
+            throws IOException {
         PemFile pem = PemFile.read(file);
         byte[] encoded = null;
         for (PemFile.Part part : pem.parts()) {
@@ -116,10 +117,10 @@ public final class PrivateKeyFile {
         return signature.verify(signed);
     }
 
-    private static byte[] decrypt(Path file, byte[] content, @Nullable String password, String unlock) throws IOException {
+    private static byte[] decrypt(Path file, byte[] content, @Nullable String password, String unlock)
+            throws IOException {
         if (password == null) {
-            throw new TlsException(
-                    file, "is encrypted: " + unlock);
+            throw new TlsException(file, "is encrypted: " + unlock);
         }
         EncryptedPrivateKeyInfo info;
         try {

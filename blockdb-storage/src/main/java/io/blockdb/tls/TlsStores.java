@@ -16,7 +16,8 @@ public final class TlsStores {
     private TlsStores() {}
 
     /** Presents a certificate with its chain. */
-    public static KeyManager[] showing(PrivateKey key, List<X509Certificate> chain) throws GeneralSecurityException, IOException {
+    public static KeyManager[] showing(PrivateKey key, List<X509Certificate> chain)
+            throws GeneralSecurityException, IOException {
         KeyStore store = empty();
         char[] none = new char[0];
         store.setKeyEntry("own", key, none, chain.toArray(new X509Certificate[0]));
@@ -26,7 +27,8 @@ public final class TlsStores {
     }
 
     /** Trusts only these authorities. */
-    public static TrustManager[] trusting(List<X509Certificate> authorities) throws GeneralSecurityException, IOException {
+    public static TrustManager[] trusting(List<X509Certificate> authorities)
+            throws GeneralSecurityException, IOException {
         KeyStore store = empty();
         for (X509Certificate authority : authorities) {
             store.setCertificateEntry("authority-" + store.size(), authority);

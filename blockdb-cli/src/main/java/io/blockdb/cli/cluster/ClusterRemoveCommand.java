@@ -68,7 +68,8 @@ final class ClusterRemoveCommand extends BaseCommand {
             }
             long left = shards.needing(node);
             if (left == 0 && !begun && !node.equals(status.get("node_id"))) {
-                server.ask(AdminCalls.removeMember(node)); // Either the last shard has just moved, or there never was such a member.
+                server.ask(AdminCalls.removeMember(
+                        node)); // Either the last shard has just moved, or there never was such a member.
             }
             return left;
         }

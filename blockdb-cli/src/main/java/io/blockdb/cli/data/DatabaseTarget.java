@@ -26,7 +26,8 @@ final class DatabaseTarget implements ImportTarget {
     @Override
     public boolean create(TableLine table) throws IOException {
         policies.forget();
-        return !db.define(new Operation.CreateTable(table.table(), table.policy(), table.erasable())).existing();
+        return !db.define(new Operation.CreateTable(table.table(), table.policy(), table.erasable()))
+                .existing();
     }
 
     @Override

@@ -64,7 +64,8 @@ public final class Exporter {
 
     /** Reads the index. The entries of each table are in the order of their keys. */
     public void fromIndex() throws IOException {
-        List<TableInfo> infos = snapshot.tables(false).stream().map(Moment.Table::info)
+        List<TableInfo> infos = snapshot.tables(false).stream()
+                .map(Moment.Table::info)
                 .filter(info -> only == null || info.name().equals(only))
                 .toList();
         begin(infos);

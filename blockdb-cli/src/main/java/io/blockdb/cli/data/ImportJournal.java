@@ -167,8 +167,7 @@ public final class ImportJournal {
         }
         if (db.spansShards()) {
             long begin = oldest.timestamp();
-            return new Written.InShards(
-                    db.read(At.NOW.time(begin - 1)).cut(), begin, newest.timestamp());
+            return new Written.InShards(db.read(At.NOW.time(begin - 1)).cut(), begin, newest.timestamp());
         }
         // The entry for the id is the last one of its batch.
         return new Written.InLedger(

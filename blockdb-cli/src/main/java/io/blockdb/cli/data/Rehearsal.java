@@ -213,7 +213,8 @@ final class Rehearsal implements ImportTarget {
         if (db != null && !unreadable.contains(table) && claimsRead.add(table)) {
             try (Entries entries = db.now().scan(Scan.of(table, KeyRange.all(), Detail.VALUE))) {
                 while (entries.next()) {
-                    claims.remember(table, entries.key(), entries.entry().revision().value());
+                    claims.remember(
+                            table, entries.key(), entries.entry().revision().value());
                 }
             }
         }

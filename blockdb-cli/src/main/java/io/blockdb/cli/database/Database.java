@@ -112,7 +112,8 @@ public interface Database {
 
     /** Every revision of a key, the newest first, including deletes and expired revisions. */
     static List<Entry> history(Moment moment, TableName table, byte[] key) throws IOException {
-        List<Entry> all = new ArrayList<>(moment.history(table, key, 0, Integer.MAX_VALUE, Long.MAX_VALUE).revisions());
+        List<Entry> all = new ArrayList<>(
+                moment.history(table, key, 0, Integer.MAX_VALUE, Long.MAX_VALUE).revisions());
         Collections.reverse(all);
         return all;
     }

@@ -101,7 +101,7 @@ public final class EmbeddedDatabase implements Database, Replica {
     @Override
     public List<IndexInfo> indexes() throws IOException {
         beforeReading.run();
-return db.indexes();
+        return db.indexes();
     }
 
     @Override
@@ -116,7 +116,7 @@ return db.indexes();
     @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
         beforeReading.run();
-db.erasures(pendingOnly, visitor);
+        db.erasures(pendingOnly, visitor);
     }
 
     @Override

@@ -66,7 +66,7 @@ public final class TransactionDatabase implements Database {
     private void check(Condition condition) throws IOException {
         if (condition instanceof Condition.OfKey ofKey) {
             Entry entry = transaction.get(ofKey.table(), ofKey.key(), Detail.VALUE);
-Revision revision = entry == null ? null : entry.revision();
+            Revision revision = entry == null ? null : entry.revision();
             long found = revision == null ? -1 : revision.sequence();
             boolean holds = condition instanceof Condition.Unchanged unchanged
                     ? revision != null && found == unchanged.sequence()

@@ -27,7 +27,8 @@ public final class TransactionSource implements DatabaseSource {
     /** Begins a transaction. */
     public static TransactionSource begin(DatabaseSource outside) throws IOException {
         Tx.Options options = new Tx.Options(null, "", false, Consistency.LINEARIZABLE);
-return new TransactionSource(outside, outside.writing(db -> Task.await(db.writable().begin(options))));
+        return new TransactionSource(
+                outside, outside.writing(db -> Task.await(db.writable().begin(options))));
     }
 
     /** The database without the transaction. */

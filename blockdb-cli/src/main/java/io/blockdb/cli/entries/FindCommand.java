@@ -117,7 +117,8 @@ public final class FindCommand extends BaseCommand {
 
     private int count(Query query, OutputFormat format) throws IOException {
         Matches counted = database().reading(db -> {
-            Matches found = AtOption.of(db, at).find(query.counting(), Detail.KEY, session().cancellation()::check);
+            Matches found = AtOption.of(db, at)
+                    .find(query.counting(), Detail.KEY, session().cancellation()::check);
             noteIfNone(db, query, found.count());
             return found;
         });
@@ -136,7 +137,8 @@ public final class FindCommand extends BaseCommand {
         Matches found;
         try (Rows rows = Rows.of(format, session(), keysOnly ? ScanCommand.KEYS : ScanCommand.COLUMNS)) {
             do {
-                found = moment.find(page, keysOnly ? Detail.KEY : Detail.VALUE, session().cancellation()::check);
+                found = moment.find(
+                        page, keysOnly ? Detail.KEY : Detail.VALUE, session().cancellation()::check);
                 examined += found.examined();
                 for (Matches.Hit hit : found.hits()) {
                     more = written == most;

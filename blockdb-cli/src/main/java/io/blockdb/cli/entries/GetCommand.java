@@ -129,7 +129,8 @@ public final class GetCommand extends BaseCommand {
         TableName name = table.toRead();
         byte[] exact = key.bytes();
         VerifiedRead proof = verified ? new VerifiedRead(session(), database(), verifierKeys) : null;
-        Optional<Entry> found = database().reading(db -> find(db, name, exact, format == OutputFormat.JSON ? Detail.AUTHOR : Detail.VALUE));
+        Optional<Entry> found = database()
+                .reading(db -> find(db, name, exact, format == OutputFormat.JSON ? Detail.AUTHOR : Detail.VALUE));
         if (found.isEmpty()) {
             return proof == null || proof.continues(name, exact)
                     ? Failure.NOT_FOUND.report(messages())
@@ -180,18 +181,20 @@ public final class GetCommand extends BaseCommand {
         if (format == OutputFormat.JSON) {
             Revision revision = found.revision();
             Place place = found.place();
-            @Nullable Object[] cells = {
-                        revision.key(),
-                        value,
-                        revision.table().toString(),
-                        revision.sequence() < 0 ? null : revision.sequence(),
-                        place == null ? null : place.height(),
-                        place == null ? null : place.blockHash().toString(),
-                        place == null ? null : place.timestamp(),
-                        revision.expiresAt() == 0 ? null : revision.expiresAt()};
-boolean named = AuthorColumns.isNamed(found);
-try (Rows rows = Rows.object(out(), named ? AuthorColumns.after(COLUMNS) : COLUMNS, base64)) {
-rows.add(named ? AuthorColumns.after(cells, found) : cells);
+            @Nullable
+            Object[] cells = {
+                revision.key(),
+                value,
+                revision.table().toString(),
+                revision.sequence() < 0 ? null : revision.sequence(),
+                place == null ? null : place.height(),
+                place == null ? null : place.blockHash().toString(),
+                place == null ? null : place.timestamp(),
+                revision.expiresAt() == 0 ? null : revision.expiresAt()
+            };
+            boolean named = AuthorColumns.isNamed(found);
+            try (Rows rows = Rows.object(out(), named ? AuthorColumns.after(COLUMNS) : COLUMNS, base64)) {
+                rows.add(named ? AuthorColumns.after(cells, found) : cells);
             }
             return;
         }

@@ -93,12 +93,12 @@ public final class HistoryCommand extends BaseCommand {
         }
         long now = TimeToLive.expiry(session().clock(), 0);
         boolean named = format != OutputFormat.RAW && revisions.stream().anyMatch(AuthorColumns::isNamed);
-boolean shown = named && format == OutputFormat.TABLE;
-List<Column> columns = new ArrayList<>(named ? AuthorColumns.after(COLUMNS) : COLUMNS);
-if (shown) {
-columns.set(SHOWN_AUTHOR, Column.text("author", "AUTHOR"));
-}
-try (Rows rows = Rows.of(format, session(), columns)) {
+        boolean shown = named && format == OutputFormat.TABLE;
+        List<Column> columns = new ArrayList<>(named ? AuthorColumns.after(COLUMNS) : COLUMNS);
+        if (shown) {
+            columns.set(SHOWN_AUTHOR, Column.text("author", "AUTHOR"));
+        }
+        try (Rows rows = Rows.of(format, session(), columns)) {
             for (Entry found : revisions) {
                 Revision revision = found.revision();
                 Place place = found.requirePlace();
@@ -107,18 +107,20 @@ try (Rows rows = Rows.of(format, session(), columns)) {
                 }
                 boolean expired = revision.expiresAt() != 0 && revision.expiresAt() <= now;
                 String state = RevisionState.name(revision);
-                @Nullable Object[] cells = {
-                        revision.key(),
-                        revision.sequence(),
-                        place.height(),
-                        place.timestamp(),
-                        expired && revision.state() == Revision.State.PRESENT ? "expired" : state,
-                        revision.expiresAt() == 0 ? null : revision.expiresAt(),
-                        RevisionState.value(revision, format)};
-if (shown) {
-cells[SHOWN_AUTHOR] = AuthorColumns.text(found);
-}
-rows.add(named ? AuthorColumns.after(cells, found) : cells);
+                @Nullable
+                Object[] cells = {
+                    revision.key(),
+                    revision.sequence(),
+                    place.height(),
+                    place.timestamp(),
+                    expired && revision.state() == Revision.State.PRESENT ? "expired" : state,
+                    revision.expiresAt() == 0 ? null : revision.expiresAt(),
+                    RevisionState.value(revision, format)
+                };
+                if (shown) {
+                    cells[SHOWN_AUTHOR] = AuthorColumns.text(found);
+                }
+                rows.add(named ? AuthorColumns.after(cells, found) : cells);
             }
         }
         return true;

@@ -94,7 +94,7 @@ public final class PrefixDeletion {
     private Plan plan(Database db) throws IOException {
         Moment now = db.now();
         for (Moment.Table listed : now.tables(false)) {
-TableInfo info = listed.info();
+            TableInfo info = listed.info();
             if (info.name().equals(table) && info.policy() != TablePolicy.VERSIONED) {
                 throw new RefusedException(
                         RefusedException.Reason.NOT_VERSIONED,

@@ -144,9 +144,9 @@ public final class WatchCommand extends BaseCommand {
         }
         Encoding written = encoding == null ? Encoding.TEXT : encoding;
         byte[] one = key == null ? null : Limits.key(written.decode("KEY", key));
-byte[] begin = prefix == null ? null : written.decode("--prefix", prefix);
-String watched = allTables ? ALL_TABLES : name.toString();
-return lastId -> EntryCalls.watch(watched, one, begin, ledger, from, values, lastId);
+        byte[] begin = prefix == null ? null : written.decode("--prefix", prefix);
+        String watched = allTables ? ALL_TABLES : name.toString();
+        return lastId -> EntryCalls.watch(watched, one, begin, ledger, from, values, lastId);
     }
 
     /** Rows that are written as soon as they are added. */

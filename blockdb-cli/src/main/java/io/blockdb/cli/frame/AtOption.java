@@ -19,7 +19,8 @@ import picocli.CommandLine.TypeConversionException;
  * @param moment the height, or microseconds since the Unix epoch
  * @param cut a cut of several shards. If it is not null, it replaces the height
  */
-public record AtOption(boolean isTime, long moment, @Nullable Cut cut) {
+public record AtOption(
+        boolean isTime, long moment, @Nullable Cut cut) {
     /** Reads the value. */
     public static final class Text implements ITypeConverter<AtOption> {
         @Override
@@ -49,7 +50,8 @@ public record AtOption(boolean isTime, long moment, @Nullable Cut cut) {
             return db.now();
         }
         if (at.cut != null && !db.spansShards()) {
-            throw new UsageException("--at: '" + at.cut + "' is a cut of several shards, but this is one ledger; give a height");
+            throw new UsageException(
+                    "--at: '" + at.cut + "' is a cut of several shards, but this is one ledger; give a height");
         }
         if (at.isTime || at.cut != null) {
             try {

@@ -50,9 +50,9 @@ public abstract class BaseCommand implements Callable<Integer> {
      * formats. Its type is text, so that {@link #format} can list the accepted formats in its error message.
      */
     public final void addOutputOption(CommandSpec own) {
-if (formats().isEmpty()) {
-return;
-}
+        if (formats().isEmpty()) {
+            return;
+        }
         List<String> names = formats().stream().map(OutputFormat::toString).toList();
         int last = names.size() - 1;
         own.addOption(OptionSpec.builder("-o", OUTPUT)

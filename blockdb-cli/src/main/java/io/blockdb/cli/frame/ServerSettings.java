@@ -111,11 +111,16 @@ public final class ServerSettings {
         Streams streams = session.streams();
         String seconds = Setting.of(streams, "timeout", timeout, "").value();
         Path tokens = path(streams, "token-file", tokenFile);
-int millis = seconds.isEmpty() ? 0 : milliseconds(seconds);
-List<URI> servers = UrlTransport.parse(address);
-SSLSocketFactory sockets = Credentials.sockets(servers, path(streams, "tls-ca", authority), path(streams, "tls-cert", certificate), path(streams, "tls-key", key));
-Credentials credentials = new Credentials(Credentials.token(tokens, streams.variable(TOKEN_VARIABLE)), sockets);
-return new RemoteDatabase(new UrlTransport(servers, credentials, millis, "blockdb-cli/" + Version.number(), session.cancellation()::pause));
+        int millis = seconds.isEmpty() ? 0 : milliseconds(seconds);
+        List<URI> servers = UrlTransport.parse(address);
+        SSLSocketFactory sockets = Credentials.sockets(
+                servers,
+                path(streams, "tls-ca", authority),
+                path(streams, "tls-cert", certificate),
+                path(streams, "tls-key", key));
+        Credentials credentials = new Credentials(Credentials.token(tokens, streams.variable(TOKEN_VARIABLE)), sockets);
+        return new RemoteDatabase(new UrlTransport(
+                servers, credentials, millis, "blockdb-cli/" + Version.number(), session.cancellation()::pause));
     }
 
     private static @Nullable Path path(Streams streams, String name, @Nullable String option) {

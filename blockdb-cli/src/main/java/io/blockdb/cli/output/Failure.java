@@ -80,7 +80,17 @@ public record Failure(int code, String message, boolean bare) {
             case INVALID, TOO_LARGE -> byRules ? ExitCode.NO : ExitCode.USAGE;
             case NOT_FOUND, CONFLICT, LOCKED ->
                 byRules ? ExitCode.NO : thrown instanceof NoSuchMomentException ? ExitCode.USAGE : ExitCode.COULD_NOT;
-            case UNAUTHORIZED, DEADLOCK, BUSY, READ_ONLY, UNAVAILABLE, NO_LEADER, DEADLINE, OUTCOME_UNKNOWN, DISK_FULL, DAMAGED, INTERNAL -> ExitCode.COULD_NOT;
+            case UNAUTHORIZED,
+                    DEADLOCK,
+                    BUSY,
+                    READ_ONLY,
+                    UNAVAILABLE,
+                    NO_LEADER,
+                    DEADLINE,
+                    OUTCOME_UNKNOWN,
+                    DISK_FULL,
+                    DAMAGED,
+                    INTERNAL -> ExitCode.COULD_NOT;
         };
     }
 
@@ -122,7 +132,8 @@ public record Failure(int code, String message, boolean bare) {
             return thrown.getClass().getSimpleName() + ": " + name;
         }
         if (thrown instanceof CallException call && call.problem() != null) {
-            String token = call.code() == ErrorCode.UNAUTHORIZED ? "; give a token with --token-file or BLOCKDB_TOKEN" : "";
+            String token =
+                    call.code() == ErrorCode.UNAUTHORIZED ? "; give a token with --token-file or BLOCKDB_TOKEN" : "";
             return message + (call.problem().ours() ? token : ": check --url");
         }
         if (thrown instanceof FileNotFoundException) {

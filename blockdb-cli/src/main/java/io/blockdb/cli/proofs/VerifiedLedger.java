@@ -77,8 +77,8 @@ final class VerifiedLedger {
     /** Returns the revision as its receipt proves it, or null if it is not proved; then an error was printed. */
     @Nullable
     Entry proved(Entry read) throws IOException {
-Revision found = read.revision();
-Entry.Author named = read.author();
+        Revision found = read.revision();
+        Entry.Author named = read.author();
         try {
             Checkpoint before = ledger.remembered();
             EntryKey asked = new EntryKey(found.sequence(), found.table(), found.key());
@@ -100,8 +100,10 @@ Entry.Author named = read.author();
                             entry.expiresAt(),
                             -1),
                     ledgerId.toString(),
-new Place(entry.height(), MerkleTree.leafHash(receipt.header()), entry.timestamp()),
-named != null && named.id().equals(entry.author()) ? named : new Entry.Author(entry.author(), null));
+                    new Place(entry.height(), MerkleTree.leafHash(receipt.header()), entry.timestamp()),
+                    named != null && named.id().equals(entry.author())
+                            ? named
+                            : new Entry.Author(entry.author(), null));
         } catch (LedgerConflictException e) {
             tell(e);
         } catch (StaleCheckpointException | UnprovedException e) {

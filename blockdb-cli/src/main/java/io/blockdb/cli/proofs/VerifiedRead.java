@@ -99,7 +99,8 @@ public final class VerifiedRead {
 
     /** Returns the revision as its receipt proves it, or null if it is not proved; then an error was printed. */
     public @Nullable Entry proved(Entry found) throws IOException {
-        VerifiedLedger ledger = ledgerOf(found.revision().table(), found.revision().key());
+        VerifiedLedger ledger =
+                ledgerOf(found.revision().table(), found.revision().key());
         Entry proved = ledger == null ? null : ledger.proved(found);
         if (proved != null) {
             remember();

@@ -41,7 +41,8 @@ public record Credentials(@Nullable String token, @Nullable SSLSocketFactory soc
             throw new IllegalArgumentException(origin + " is empty");
         }
         if (token.length() > TOKEN_LENGTH_MAX || !token.chars().allMatch(c -> c > ' ' && c < 127)) {
-            throw new IllegalArgumentException(origin + " does not hold a token: a token is a single line without spaces");
+            throw new IllegalArgumentException(
+                    origin + " does not hold a token: a token is a single line without spaces");
         }
         return token.isEmpty() ? null : token;
     }
@@ -49,7 +50,8 @@ public record Credentials(@Nullable String token, @Nullable SSLSocketFactory soc
     private static String read(Path file, String origin) throws IOException {
         try {
             if (Files.size(file) > TOKEN_LENGTH_MAX) {
-                throw new IllegalArgumentException(origin + " does not hold a token: it has " + Files.size(file) + " bytes");
+                throw new IllegalArgumentException(
+                        origin + " does not hold a token: it has " + Files.size(file) + " bytes");
             }
             return Files.readString(file);
         } catch (NoSuchFileException e) {
@@ -65,7 +67,8 @@ public record Credentials(@Nullable String token, @Nullable SSLSocketFactory soc
      * @throws IllegalArgumentException if one of them is invalid
      */
     public static @Nullable SSLSocketFactory sockets(
-            List<URI> servers, @Nullable Path authority, @Nullable Path certificate, @Nullable Path key) throws IOException {
+            List<URI> servers, @Nullable Path authority, @Nullable Path certificate, @Nullable Path key)
+            throws IOException {
         if ((certificate == null) != (key == null)) {
             throw new IllegalArgumentException("--tls-cert and --tls-key must be given together");
         }
@@ -77,11 +80,13 @@ public record Credentials(@Nullable String token, @Nullable SSLSocketFactory soc
             if (certificate != null && key != null) {
                 List<X509Certificate> chain = certificates("--tls-cert", certificate);
                 String unlock = "decrypt it with 'openssl pkey -in " + key + " -out NEW'";
-                Task<PrivateKey> own = () -> PrivateKeyFile.read(key, null, unlock, chain.get(0).getPublicKey());
+                Task<PrivateKey> own = () ->
+                        PrivateKeyFile.read(key, null, unlock, chain.get(0).getPublicKey());
                 shown = TlsStores.showing(pem("--tls-key", key, "a private key", own), chain);
             }
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(shown, authority == null ? null : TlsStores.trusting(certificates("--tls-ca", authority)), null);
+            context.init(
+                    shown, authority == null ? null : TlsStores.trusting(certificates("--tls-ca", authority)), null);
             return context.getSocketFactory();
         } catch (GeneralSecurityException e) {
             throw new IOException("cannot set up TLS: " + e.getMessage(), e);

@@ -147,7 +147,10 @@ public final class RemoteDatabase implements Database {
                         done.objectsIfAny(
                                 "members",
                                 each -> new ErasedValue.Member(
-                                        each.text("id"), each.truth("reachable"), each.truth("overwritten"), each.truth("log_purged"))))));
+                                        each.text("id"),
+                                        each.truth("reachable"),
+                                        each.truth("overwritten"),
+                                        each.truth("log_purged"))))));
     }
 
     private static List<Path> paths(Fields done, String name) throws IOException {
@@ -182,7 +185,9 @@ public final class RemoteDatabase implements Database {
         return !spansShards()
                 ? Collections.singletonList(null)
                 : ask(EntryCalls.get(ShardLayout.TABLE, key, null, Detail.VALUE)
-                        .map(layout -> ShardLayout.parse(Objects.requireNonNull(layout.revision().value())).ledgers()));
+                        .map(layout -> ShardLayout.parse(
+                                        Objects.requireNonNull(layout.revision().value()))
+                                .ledgers()));
     }
 
     @Override
@@ -225,8 +230,10 @@ public final class RemoteDatabase implements Database {
     public Receipt receipt(EntryKey entry) throws IOException {
         TableName table = entry.table();
         byte[] key = entry.key();
-        Receipt receipt =
-                ask(table == null || key == null ? proofs.receipt(entry.sequence()) : proofs.receipt(table, key, entry.sequence()));
+        Receipt receipt = ask(
+                table == null || key == null
+                        ? proofs.receipt(entry.sequence())
+                        : proofs.receipt(table, key, entry.sequence()));
         if (!entry.isAnsweredBy(receipt)) {
             throw invalid("receipt", "it is not about the requested " + entry + " and its key: " + receipt);
         }
@@ -240,8 +247,11 @@ public final class RemoteDatabase implements Database {
 
     /** The bundle of a transaction; null if no ledger has its commit. */
     public @Nullable Bundle bundle(String transaction) throws IOException {
-        Bundle bundle = ask(proofs.bundle(transaction).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
-        String found = bundle == null ? transaction : new String(bundle.parts().get(0).outcome().key(), StandardCharsets.UTF_8);
+        Bundle bundle =
+                ask(proofs.bundle(transaction).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
+        String found = bundle == null
+                ? transaction
+                : new String(bundle.parts().get(0).outcome().key(), StandardCharsets.UTF_8);
         if (!found.equals(transaction)) {
             throw invalid("bundle", "expected transaction '" + transaction + "', found '" + found + "'");
         }

@@ -40,8 +40,8 @@ final class StatsAnswer {
         Fields operations = answer.object("operations");
         List<Integer> perLevel = new ArrayList<>();
         for (Long count : storage.items("sstables_per_level", Long.class)) {
-perLevel.add(count.intValue());
-}
+            perLevel.add(count.intValue());
+        }
         if (perLevel.isEmpty()) {
             perLevel.add((int) storage.number("sstable_count"));
         }
@@ -92,12 +92,14 @@ perLevel.add(count.intValue());
     }
 
     private static List<Figures.Shard> shards(Fields answer) throws IOException, MalformedException {
-        return answer.objectsIfAny("shards", each -> new Figures.Shard(
-                    each.number("shard"),
-                    each.text("ledger_id"),
-                    each.textOrNull("node_id"),
-                    each.number("blocks", 0),
-                    each.number("entries", 0),
-                    each.number("total_size_bytes", 0)));
+        return answer.objectsIfAny(
+                "shards",
+                each -> new Figures.Shard(
+                        each.number("shard"),
+                        each.text("ledger_id"),
+                        each.textOrNull("node_id"),
+                        each.number("blocks", 0),
+                        each.number("entries", 0),
+                        each.number("total_size_bytes", 0)));
     }
 }

@@ -8,10 +8,10 @@ import io.blockdb.client.wire.Request;
 import io.blockdb.client.wire.Transport;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.Proxy;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.NoRouteToHostException;
+import java.net.Proxy;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
@@ -220,7 +220,8 @@ public final class UrlTransport implements Transport {
         http.setRequestMethod(request.method().equals("PATCH") ? "POST" : request.method());
         http.setInstanceFollowRedirects(false); // the token is only for this server
         http.setUseCaches(false);
-        http.setConnectTimeout(timeoutMillis > 0 ? Math.min(timeoutMillis, CONNECT_TIMEOUT_MILLIS) : CONNECT_TIMEOUT_MILLIS);
+        http.setConnectTimeout(
+                timeoutMillis > 0 ? Math.min(timeoutMillis, CONNECT_TIMEOUT_MILLIS) : CONNECT_TIMEOUT_MILLIS);
         http.setReadTimeout(readTimeoutMillis);
         http.setRequestProperty("User-Agent", agent);
         for (Map.Entry<String, String> header : request.headers(token()).entrySet()) {
@@ -239,7 +240,8 @@ public final class UrlTransport implements Transport {
         if (status < 0) {
             throw new SocketException("the answer is not HTTP");
         }
-        try (InputStream in = status >= HttpURLConnection.HTTP_BAD_REQUEST ? http.getErrorStream() : http.getInputStream()) {
+        try (InputStream in =
+                status >= HttpURLConnection.HTTP_BAD_REQUEST ? http.getErrorStream() : http.getInputStream()) {
             byte[] body = in == null ? new byte[0] : in.readNBytes(ANSWER_LENGTH_MAX + 1);
             if (body.length > ANSWER_LENGTH_MAX) {
                 throw new SocketException("the answer is longer than " + (ANSWER_LENGTH_MAX >> 20) + " MB");

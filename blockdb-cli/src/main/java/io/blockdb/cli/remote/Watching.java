@@ -49,10 +49,14 @@ public final class Watching implements Closeable {
     private boolean reached;
     private long wait = FIRST_PAUSE_NANOS;
 
-    Watching(UrlTransport transport, Connection connection, Function<@Nullable String, Request> request, UrlTransport.Pause pause) {
+    Watching(
+            UrlTransport transport,
+            Connection connection,
+            Function<@Nullable String, Request> request,
+            UrlTransport.Pause pause) {
         this.connection = connection;
         this.transport = transport;
-this.request = request;
+        this.request = request;
         this.pause = pause;
     }
 
@@ -143,8 +147,8 @@ this.request = request;
             pause.nanos(0);
             if (came instanceof IOException broken) {
                 close();
-                lost.accept("the connection to " + Connection.place(connection.server()) + " broke (" + broken.getMessage()
-                        + "): reconnecting");
+                lost.accept("the connection to " + Connection.place(connection.server()) + " broke ("
+                        + broken.getMessage() + "): reconnecting");
                 // A proxy may accept and close connections again and again.
                 pause.nanos(wait);
                 wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
@@ -163,12 +167,16 @@ this.request = request;
             stream = new Stream(transport.stream(server, request.apply(lastId), SILENCE_MILLIS));
             reached = true;
         } catch (CallException e) {
-            if (!reached || (e.problem() == null ? e.kind() == CallException.Kind.UNUSABLE : !e.problem().isPassing())) {
+            if (!reached
+                    || (e.problem() == null
+                            ? e.kind() == CallException.Kind.UNUSABLE
+                            : !e.problem().isPassing())) {
                 throw Refusal.of(e);
             }
             connection.avoid(server);
             long asked = e.retryAfter() == null ? 0 : e.retryAfter().toSeconds();
-            pause.nanos(Math.max(wait, TimeUnit.SECONDS.toNanos(Math.min(UrlTransport.RETRY_AFTER_SECONDS_MAX, asked))));
+            pause.nanos(
+                    Math.max(wait, TimeUnit.SECONDS.toNanos(Math.min(UrlTransport.RETRY_AFTER_SECONDS_MAX, asked))));
             wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
         }
     }

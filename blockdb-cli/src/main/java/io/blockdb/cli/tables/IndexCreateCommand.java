@@ -58,11 +58,11 @@ final class IndexCreateCommand extends BaseCommand {
         OutputFormat format = format();
         TableName of = TableOption.parseWritable(table);
         Commit commit = database().writing(db -> {
-Commit declared = db.define(new Operation.CreateIndex(of, name, String.join(", ", fields), unique));
-try (ProgressBar bar = new ProgressBar(session(), "Indexing")) {
-db.buildIndexes((done, total) -> bar.showWithTimeLeft(done, total, Counts.format(done, "entry")));
-}
-return declared;
+            Commit declared = db.define(new Operation.CreateIndex(of, name, String.join(", ", fields), unique));
+            try (ProgressBar bar = new ProgressBar(session(), "Indexing")) {
+                db.buildIndexes((done, total) -> bar.showWithTimeLeft(done, total, Counts.format(done, "entry")));
+            }
+            return declared;
         });
         String sentence = commit.existing() ? "Index %s already exists" : "Successfully created index %s";
         TableChange.print(out(), format, sentence.formatted(Text.printable(name)), table, commit);

@@ -65,7 +65,7 @@ final class TableListCommand extends BaseCommand {
         List<Column> columns = format == OutputFormat.RAW ? COLUMNS.subList(0, RAW_COLUMNS) : COLUMNS;
         try (Rows rows = Rows.of(format, session(), shown ? SHOWN : columns)) {
             for (Moment.Table listed : tables) {
-TableInfo table = listed.info();
+                TableInfo table = listed.info();
                 String name = table.name().toString();
                 String policy = table.policy().toString();
                 TableSize size = listed.size();

@@ -75,13 +75,16 @@ public final class AccountCalls {
 
     /** Removes a principal, and erases its credentials. */
     public static Call<Fields> remove(String id) {
-        return AdminCalls.done(Request.delete(PRINCIPALS, Request.Repeat.SAFE_WRITE).segment(id));
+        return AdminCalls.done(
+                Request.delete(PRINCIPALS, Request.Repeat.SAFE_WRITE).segment(id));
     }
 
     /** Sets a password. */
     public static Call<Fields> setPassword(String id, char[] password) {
         JsonTree.Content body = json -> json.writeStringField("password", new String(password));
-        return AdminCalls.done(Request.post(PRINCIPALS, Request.Repeat.SAFE_WRITE, body).segment(id).segment("password"));
+        return AdminCalls.done(Request.post(PRINCIPALS, Request.Repeat.SAFE_WRITE, body)
+                .segment(id)
+                .segment("password"));
     }
 
     /** The tokens of all principals, including revoked ones. */
@@ -104,7 +107,8 @@ public final class AccountCalls {
      * @param seconds how long it is valid; 0 means until it is revoked
      * @param issued puts the token and its secret together
      */
-    public static <T> Call<T> createToken(String id, String label, long seconds, BiFunction<ApiToken, String, T> issued) {
+    public static <T> Call<T> createToken(
+            String id, String label, long seconds, BiFunction<ApiToken, String, T> issued) {
         return Request.post(TOKENS, Request.Repeat.UNSAFE_WRITE, json -> {
                     json.writeStringField("principal", id);
                     json.writeStringField("label", label);

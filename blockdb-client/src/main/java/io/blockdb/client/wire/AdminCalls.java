@@ -50,7 +50,9 @@ public final class AdminCalls {
 
     /** Deletes an index. A late repetition could delete one that somebody else has declared. */
     public static Call<Fields> deleteIndex(String table, String name) {
-        return done(Request.delete("/api/v1/indexes", Request.Repeat.UNSAFE_WRITE).segment(name).with("table", table));
+        return done(Request.delete("/api/v1/indexes", Request.Repeat.UNSAFE_WRITE)
+                .segment(name)
+                .with("table", table));
     }
 
     /** Reads the commit of one entry. */
@@ -79,7 +81,8 @@ public final class AdminCalls {
      *
      * @param wait how long to wait for the members of a cluster; null for the server's default
      */
-    public static Call<Fields> erase(TableName table, byte[] key, long sequence, String reason, @Nullable Duration wait) {
+    public static Call<Fields> erase(
+            TableName table, byte[] key, long sequence, String reason, @Nullable Duration wait) {
         return done(Request.post("/api/v1/erase", Request.Repeat.SAFE_WRITE, json -> {
                     json.writeStringField("table", table.toString());
                     json.writeStringField("key", Request.base64(key));
@@ -181,7 +184,8 @@ public final class AdminCalls {
         json.writeEndArray();
         List<VerifierKey> keys = claims.get(0).keys();
         if (!keys.isEmpty()) {
-            json.writeStringField("verifier_keys", keys.stream().map(Object::toString).collect(Collectors.joining(",")));
+            json.writeStringField(
+                    "verifier_keys", keys.stream().map(Object::toString).collect(Collectors.joining(",")));
         }
     }
 
@@ -195,8 +199,7 @@ public final class AdminCalls {
      * with another status, but with the same fields.
      */
     public static Call<Fields> report(String path) {
-        return new Call<>(
-                Request.get(path), Answer::fields, problem -> !problem.ours() && problem.status() == 503);
+        return new Call<>(Request.get(path), Answer::fields, problem -> !problem.ours() && problem.status() == 503);
     }
 
     /**
@@ -217,7 +220,9 @@ public final class AdminCalls {
 
     /** Removes a member from the cluster, and ends when that is committed. */
     public static Call<Fields> removeMember(String node) {
-        return done(Request.delete("/cluster/remove", Request.Repeat.UNSAFE_WRITE).segment(node).slow());
+        return done(Request.delete("/cluster/remove", Request.Repeat.UNSAFE_WRITE)
+                .segment(node)
+                .slow());
     }
 
     static Call<Fields> done(Request request) {

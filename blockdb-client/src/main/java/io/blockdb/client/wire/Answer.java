@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param type its media type without parameters; empty if it has none
  * @param retryAfter how long the server asks to wait; null if it does not say
  */
-public record Answer(int status, String type, byte[] body, @Nullable Duration retryAfter) {
+public record Answer(
+        int status, String type, byte[] body, @Nullable Duration retryAfter) {
     private static final long LONGEST_WAIT_SECONDS = 365L * 24 * 3600;
 
     /** An answer with the values of these headers, which may be missing. */

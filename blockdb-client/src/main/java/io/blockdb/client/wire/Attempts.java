@@ -55,7 +55,8 @@ final class Attempts<T> implements Runnable, BiConsumer<Answer, Throwable> {
         try {
             server = connection.server();
             token = transport.token();
-            CompletableFuture<?> unused = errand.exchange(server, request, token).whenComplete(this);
+            CompletableFuture<?> unused =
+                    errand.exchange(server, request, token).whenComplete(this);
         } catch (RuntimeException e) {
             result.completeExceptionally(e);
         }

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param accepted the failures that the reader takes as answers; null if there are none
  */
-public record Call<T>(Request request, Reader<Answer, T> reader, @Nullable Predicate<Problem> accepted) {
+public record Call<T>(
+        Request request, Reader<Answer, T> reader, @Nullable Predicate<Problem> accepted) {
     /** Reads a part of an answer. Whatever it throws means that the answer is malformed. */
     @FunctionalInterface
     public interface Reader<F, T> {

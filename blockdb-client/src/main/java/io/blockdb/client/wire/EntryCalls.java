@@ -27,7 +27,8 @@ public final class EntryCalls {
      * @param cut the moment; null if the database has no block
      * @param entries the number of its entries
      */
-    public record Tables(List<Moment.Table> tables, @Nullable Cut cut, long entries) {}
+    public record Tables(
+            List<Moment.Table> tables, @Nullable Cut cut, long entries) {}
 
     /**
      * An entry that a watch delivers.
@@ -55,7 +56,10 @@ public final class EntryCalls {
     /** A page of the revisions of a key, oldest first. The server refuses if the key was never written. */
     public static Call<Selection.Page> history(
             TableName table, byte[] key, @Nullable String cursor, @Nullable Integer limit) {
-        Request request = Request.get("/api/v1/history").key(table, key).with("cursor", cursor).with("limit", limit);
+        Request request = Request.get("/api/v1/history")
+                .key(table, key)
+                .with("cursor", cursor)
+                .with("limit", limit);
         return request.reading(page -> {
             String ledger = page.text("ledger_id", "");
             return Selection.Page.of(
@@ -143,12 +147,11 @@ public final class EntryCalls {
             throws IOException {
         String kind = fields.text("kind", "put");
         long erasure = fields.number("erasure_sequence", -1);
-        Revision.State state =
-                switch (kind) {
-                    case "delete" -> Revision.State.DELETED;
-                    case "put" -> erasure >= 0 || fields.isNull("value") ? Revision.State.ERASED : Revision.State.PRESENT;
-                    default -> throw new IOException("an entry has the kind '" + kind + "', not put or delete");
-                };
+        Revision.State state = switch (kind) {
+            case "delete" -> Revision.State.DELETED;
+            case "put" -> erasure >= 0 || fields.isNull("value") ? Revision.State.ERASED : Revision.State.PRESENT;
+            default -> throw new IOException("an entry has the kind '" + kind + "', not put or delete");
+        };
         boolean valued = state == Revision.State.PRESENT && (detail.has(Detail.VALUE) || fields.has("value"));
         byte[] value = valued ? fields.bytes("value") : null;
         return new Entry(

@@ -65,7 +65,8 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
 
     /** The proof that the first {@code from} blocks are unchanged among the first {@code to}. */
     public Call<GrowthProof> consistency(long from, long to) {
-        Request request = Request.get("/api/v1/ledger/consistency").with("from", from).with("to", to);
+        Request request =
+                Request.get("/api/v1/ledger/consistency").with("from", from).with("to", to);
         return Call.of(request, answer -> GrowthProof.parse(answer.body())).in(ledger);
     }
 

@@ -25,7 +25,8 @@ public final class Refusal {
         }
         if (problem.code() == ErrorCode.DUPLICATE_KEY) {
             // For a single put the server does not say which operation it was.
-            throw new DuplicateKeyException(problem.operations().isEmpty() ? List.of(0) : problem.operations(), message);
+            boolean single = failure.request().path().startsWith("/api/v1/put");
+            throw new DuplicateKeyException(single ? List.of(0) : problem.operations(), message);
         }
         for (RefusedException.Reason reason : RefusedException.Reason.values()) {
             if (reason.name().equals(problem.reason())) {
@@ -50,8 +51,10 @@ public final class Refusal {
 
     /** Like {@link #of}, for a write. What it does not find is a key that it should delete. */
     static IOException ofWrite(CallException failure) {
-        if (failure.code() == ErrorCode.NOT_FOUND && Objects.requireNonNull(failure.problem()).reason() == null) {
-            throw new RefusedException(RefusedException.Reason.KEY_ABSENT, List.of(), String.valueOf(failure.getMessage()));
+        if (failure.code() == ErrorCode.NOT_FOUND
+                && Objects.requireNonNull(failure.problem()).reason() == null) {
+            throw new RefusedException(
+                    RefusedException.Reason.KEY_ABSENT, List.of(), String.valueOf(failure.getMessage()));
         }
         return of(failure);
     }

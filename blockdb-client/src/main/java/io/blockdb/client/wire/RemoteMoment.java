@@ -54,7 +54,8 @@ final class RemoteMoment implements Moment {
         Long micros = at.micros();
         RemoteMoment moment = new RemoteMoment(store, ledger, cut);
         if (micros != null) {
-            moment.cut = moment.ask(EntryCalls.tables(TimeText.of(micros), false)).cut();
+            moment.cut =
+                    moment.ask(EntryCalls.tables(TimeText.of(micros), false)).cut();
         } else if (cut != null && cut.hasShards()) {
             EntryCalls.Tables unused = moment.listTables(false);
         }
@@ -137,7 +138,8 @@ final class RemoteMoment implements Moment {
     public List<@Nullable Revision> getAll(TableName table, List<byte[]> keys) throws IOException {
         List<@Nullable Revision> all = new ArrayList<>();
         while (all.size() < keys.size()) {
-            Entries entries = scan(Scan.of(table, through(keys.get(all.size()), keys.get(keys.size() - 1)), Detail.VALUE));
+            Entries entries =
+                    scan(Scan.of(table, through(keys.get(all.size()), keys.get(keys.size() - 1)), Detail.VALUE));
             for (int others = 0; all.size() < keys.size() && others < FIRST_PAGE; others++) {
                 Revision listed = entries.next() ? entries.entry().revision() : null;
                 while (all.size() < keys.size()) {
@@ -225,11 +227,14 @@ final class RemoteMoment implements Moment {
         boolean spread = fixed != null && fixed.hasShards() && !table.isSystem();
         long lastSequence = spread ? sequenceOf(table, key) : Long.MAX_VALUE;
         long lastHeight = fixed == null || spread ? Long.MAX_VALUE : fixed.height(0);
-        Entries all = new PagedEntries(cursor -> page(limit -> EntryCalls.history(table, key, cursor, limit), HISTORY_PAGE));
+        Entries all =
+                new PagedEntries(cursor -> page(limit -> EntryCalls.history(table, key, cursor, limit), HISTORY_PAGE));
         List<Entry> revisions = new ArrayList<>();
         long bytes = 0;
         try {
-            while (all.next() && all.sequence() <= lastSequence && all.entry().requirePlace().height() <= lastHeight) {
+            while (all.next()
+                    && all.sequence() <= lastSequence
+                    && all.entry().requirePlace().height() <= lastHeight) {
                 if (revisions.size() == countMax || (bytes >= bytesMax && !revisions.isEmpty())) {
                     return new History(revisions, all.sequence());
                 }

@@ -66,7 +66,7 @@ public final class RemoteStore implements Store {
             List<Write> writes = writes(batch);
             byte[] id = batch.requestId();
             String key = id == null ? null : new String(id, StandardCharsets.US_ASCII);
-            return refusing(writer.send(errand(), Writer.call(writes), writes, key))
+            return refusing(writer.send(errand(), Writer.call(writes, false), writes, key))
                     .thenApplyAsync(written -> written, answers);
         });
     }
@@ -92,7 +92,9 @@ public final class RemoteStore implements Store {
         }
         if (writes.isEmpty() || !expected.isEmpty()) {
             throw new IllegalArgumentException(
-                    writes.isEmpty() ? "the batch is empty" : "a server takes conditions only on keys that are written");
+                    writes.isEmpty()
+                            ? "the batch is empty"
+                            : "a server takes conditions only on keys that are written");
         }
         return writes;
     }

@@ -25,7 +25,8 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     @Override
     public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
         try {
-            return store.ask(calls.get(table, key, detail, false).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
+            return store.ask(calls.get(table, key, detail, false).orEmpty(ErrorCode.NOT_FOUND))
+                    .orElse(null);
         } catch (ErasedException erased) {
             return erased(erased, () -> scan(table, RemoteMoment.only(key), detail));
         } catch (IllegalArgumentException e) {

@@ -72,7 +72,10 @@ public final class Request {
     Request with(String name, @Nullable Object value) {
         if (value != null && !value.equals(false)) {
             String text = value instanceof byte[] bytes ? base64(bytes) : value.toString();
-            path.append(path.indexOf("?") < 0 ? '?' : '&').append(name).append('=').append(escaped(text));
+            path.append(path.indexOf("?") < 0 ? '?' : '&')
+                    .append(name)
+                    .append('=')
+                    .append(escaped(text));
         }
         return this;
     }

@@ -90,7 +90,15 @@ public final class Selection {
 
     /** Counts entries. The server counts a range for a while, and then returns a cursor to go on with. */
     public Call<Page> count(@Nullable Object at, @Nullable String cursor) {
-        return request(at, cursor).with("count", true).reading(page -> new Page(List.of(), page.textOrNull("cursor"), EntryCalls.cut(page), page.count("count"), page.number("examined", 0), page.textOrNull("index")));
+        return request(at, cursor)
+                .with("count", true)
+                .reading(page -> new Page(
+                        List.of(),
+                        page.textOrNull("cursor"),
+                        EntryCalls.cut(page),
+                        page.count("count"),
+                        page.number("examined", 0),
+                        page.textOrNull("index")));
     }
 
     private Request request(@Nullable Object at, @Nullable String cursor) {

@@ -115,7 +115,9 @@ public record TxCalls(String id) {
                 .segment(id)
                 .reading(found -> switch (found.text("state")) {
                     case "committed" -> CompletableFuture.completedFuture(committed(found));
-                    case "aborted" -> CompletableFuture.failedFuture(new CallException(lost.request(), errand.server(), Problem.aborted(found.text("reason"))));
+                    case "aborted" ->
+                        CompletableFuture.failedFuture(new CallException(
+                                lost.request(), errand.server(), Problem.aborted(found.text("reason"))));
                     default -> CompletableFuture.failedFuture(lost);
                 });
         return errand.send(state)

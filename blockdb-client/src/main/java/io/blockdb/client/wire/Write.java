@@ -14,7 +14,12 @@ import org.jspecify.annotations.Nullable;
  * @param expected the sequence that the key must have, {@link #ABSENT}, or null for no condition
  */
 public record Write(
-        TableName table, byte[] key, byte @Nullable [] value, long ttlSeconds, long expiresAt, @Nullable Long expected) {
+        TableName table,
+        byte[] key,
+        byte @Nullable [] value,
+        long ttlSeconds,
+        long expiresAt,
+        @Nullable Long expected) {
     /** The condition that a key is absent. */
     public static final long ABSENT = -1;
 

@@ -41,11 +41,15 @@ public final class Writer {
         policies.put(table, policy);
     }
 
-    /** The call that writes a batch, whole or not at all. */
-    public static Call<Written> call(List<Write> writes) {
+    /**
+     * The call that writes all or nothing.
+     *
+     * @param asBatch whether even a single write goes as a batch, whose refusal names the operation
+     */
+    public static Call<Written> call(List<Write> writes, boolean asBatch) {
         Write first = writes.get(0);
         Request request;
-        if (writes.size() > 1 || first.expected() != null) {
+        if (asBatch || writes.size() > 1 || first.expected() != null) {
             request = Request.post("/api/v1/batch", Request.Repeat.SAFE_WRITE, json -> batch(json, writes));
         } else if (first.value() == null) {
             request = Request.delete("/api/v1/keys", Request.Repeat.SAFE_WRITE).key(first.table(), first.key());
@@ -79,7 +83,12 @@ public final class Writer {
         Place place = EntryCalls.place(done);
         return new Written(
                 new Commit(
-                        sequence, entries, place.height(), place.blockHash(), place.timestamp(), done.truth("existing")),
+                        sequence,
+                        entries,
+                        place.height(),
+                        place.blockHash(),
+                        place.timestamp(),
+                        done.truth("existing")),
                 done.text("ledger_id", ""),
                 done.textOrNull("tx_id"));
     }
@@ -113,7 +122,9 @@ public final class Writer {
         }
         return errand.send(EntryCalls.tables(null, false)).handle((listed, failure) -> {
             if (failure == null) {
-                listed.tables().forEach(table -> learn(table.info().name(), table.info().policy()));
+                listed.tables()
+                        .forEach(
+                                table -> learn(table.info().name(), table.info().policy()));
             } else if (Task.cause(failure) instanceof CallException refusal
                     && refusal.problem() != null
                     && !refusal.is(ErrorCode.UNAUTHORIZED)) {
@@ -130,12 +141,15 @@ public final class Writer {
      * who may read gets the first commit if the value is the same. So if the key can be read, nothing was written.
      */
     private static <T> CompletableFuture<T> decided(Errand errand, Throwable failure, List<Write> writes) {
-        if (!(failure instanceof CallException refusal) || !refusal.isInDoubt() || !refusal.is(ErrorCode.DUPLICATE_KEY)) {
+        if (!(failure instanceof CallException refusal)
+                || !refusal.isInDoubt()
+                || !refusal.is(ErrorCode.DUPLICATE_KEY)) {
             return CompletableFuture.failedFuture(failure);
         }
         List<Integer> numbers = Objects.requireNonNull(refusal.problem()).operations();
         Write write = writes.get(numbers.isEmpty() ? 0 : Math.floorMod(numbers.get(0), writes.size()));
-        Request get = EntryCalls.get(write.table(), write.key(), null, Detail.VALUE).request();
+        Request get =
+                EntryCalls.get(write.table(), write.key(), null, Detail.VALUE).request();
         return errand.send(Call.of(get, answer -> true).orEmpty(ErrorCode.NOT_FOUND, ErrorCode.ERASED))
                 .handle((readable, unreadable) -> refusal.inDoubt(unreadable != null))
                 .thenCompose(CompletableFuture::failedFuture);

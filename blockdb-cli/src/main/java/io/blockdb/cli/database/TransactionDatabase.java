@@ -67,7 +67,7 @@ public final class TransactionDatabase implements Database {
         if (condition instanceof Condition.OfKey ofKey) {
             Entry entry = transaction.get(ofKey.table(), ofKey.key(), Detail.VALUE);
             Revision revision = entry == null ? null : entry.revision();
-            long found = revision == null ? -1 : revision.sequence();
+            long found = revision == null ? -1 : Math.max(revision.sequence(), revision.erasureSequence());
             boolean holds = condition instanceof Condition.Unchanged unchanged
                     ? revision != null && found == unchanged.sequence()
                     : revision == null;

@@ -84,7 +84,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been written
      */
     public Commit put(Key key, byte[] value) {
-        return write(new Batch().put(key, value));
+        return sender.await(writes.of(new Batch().put(key, value), false));
     }
 
     /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
@@ -94,7 +94,7 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** Like {@link #put(Key, byte[])}, without waiting. */
     public CompletableFuture<Commit> putAsync(Key key, byte[] value) {
-        return writeAsync(new Batch().put(key, value));
+        return sender.start(writes.of(new Batch().put(key, value), false));
     }
 
     /**
@@ -104,12 +104,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been deleted
      */
     public Commit delete(Key key) {
-        return write(new Batch().delete(key));
+        return sender.await(writes.of(new Batch().delete(key), false));
     }
 
     /** Like {@link #delete}, without waiting. */
     public CompletableFuture<Commit> deleteAsync(Key key) {
-        return writeAsync(new Batch().delete(key));
+        return sender.start(writes.of(new Batch().delete(key), false));
     }
 
     /**
@@ -120,12 +120,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if the whole batch may have been written
      */
     public Commit write(Batch batch) {
-        return sender.await(writes.of(batch));
+        return sender.await(writes.of(batch, true));
     }
 
     /** Like {@link #write}, without waiting. */
     public CompletableFuture<Commit> writeAsync(Batch batch) {
-        return sender.start(writes.of(batch));
+        return sender.start(writes.of(batch, true));
     }
 
     /**

@@ -21,6 +21,7 @@ import org.eclipse.jetty.server.Request;
 public final class RequestMemory {
     private static final int SMALL_BODY = 16 << 10;
     private static final int SMALL_VALUE = 8 << 10;
+    private static final int SMALL_TARGET = 512;
 
     /** A body is in memory as received, as strings, and as the bytes decoded from them. */
     private static final int BODY_COPIES = 4;
@@ -63,6 +64,18 @@ public final class RequestMemory {
         if (unknown || (length > SMALL_BODY && length <= bytesMax)) {
             long bytes = BODY_COPIES * (unknown ? bytesMax : length);
             take(body, Math.min(bytes, budget.largest()), "too many large bodies are in transit");
+        }
+    }
+
+    /** Counts a request that becomes a stream. It keeps its path and its query, with a key, until the stream ends. */
+    public void countStream() {
+        String query = ctx.queryString();
+        int length = ctx.path().length() + (query == null ? 0 : query.length());
+        if (length > SMALL_TARGET) {
+            MemoryBudget.Account kept = budget.forState();
+            take(kept, (long) BODY_COPIES * length, "too many watchers have long keys");
+            Request.addCompletionListener(
+                    ServletContextRequest.getServletContextRequest(ctx.req()), failure -> kept.close());
         }
     }
 

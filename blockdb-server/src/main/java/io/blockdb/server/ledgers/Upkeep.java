@@ -75,9 +75,12 @@ public final class Upkeep {
         return new Erased(commit, db.copiesOf(sequence), members);
     }
 
-    /** Writes a backup of all ledgers. One ledger needs no majority for that. */
+    /** Writes a backup of all ledgers. One ledger needs no majority for that, but a leader confirms the right. */
     public Backup backup(Guard guard, String name) throws IOException {
         guard.now().requireAdmin();
+        if (!node.leaderId().isEmpty()) {
+            String unused = guard.confirmAdmin();
+        }
         if (!NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("name must be 1 to 100 letters, digits, dots, dashes and underscores,"
                     + " beginning with a letter or digit, is '" + name + "'");

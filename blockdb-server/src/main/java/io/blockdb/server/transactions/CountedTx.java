@@ -37,23 +37,52 @@ public final class CountedTx {
     /** A key is kept here, in the transaction, and in a lock. */
     private static final int KEY_COPIES = 3;
 
+    /** A value that is read is in memory as stored, and twice as text. */
+    private static final int VALUE_COPIES = 3;
+
+    /** What one request may read without being counted. The number of threads limits that. */
+    private static final int FREE_BYTES = 64 << 10;
+
     private final GuardedTx transaction;
     private final boolean readOnly;
     private final ServerConfig.Limits limits;
     private final MemoryBudget.Account memory;
+    private final MemoryBudget.Account answer;
     private final Set<ByteBuffer> read = new HashSet<>();
 
     /** The length of each key that was written, with its last value. */
     private final Map<ByteBuffer, Integer> written = new HashMap<>();
 
     private long bytes;
+    private long answered;
 
-    CountedTx(GuardedTx transaction, boolean readOnly, ServerConfig.Limits limits, MemoryBudget.Account memory) {
+    CountedTx(GuardedTx transaction, boolean readOnly, ServerConfig.Limits limits, MemoryBudget budget) {
         this.transaction = transaction;
         this.readOnly = readOnly;
         this.limits = limits;
-        this.memory = memory;
+        this.memory = budget.forState();
+        this.answer = budget.forRequest();
         keep(OWN_BYTES);
+    }
+
+    /** Releases what the present request has read. */
+    void endRequest() {
+        answered = 0;
+        answer.close();
+    }
+
+    /** Releases everything, because the transaction has ended. */
+    void close() {
+        memory.close();
+    }
+
+    private Entry counted(Entry entry) {
+        long length = entry.revision().key().length + length(entry.revision().value());
+        answered += length;
+        if (answered > FREE_BYTES) {
+            answer.take(VALUE_COPIES * length, "this read");
+        }
+        return entry;
     }
 
     private void keep(long more) {
@@ -102,7 +131,8 @@ public final class CountedTx {
     public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
         transaction.check(table, false);
         countRead(table, key);
-        return transaction.get(table, key, detail);
+        Entry entry = transaction.get(table, key, detail);
+        return entry == null ? null : counted(entry);
     }
 
     /** As {@link Tx#lock}, for a key that will be read. */
@@ -128,7 +158,7 @@ public final class CountedTx {
         }
         try (Entries entries = transaction.scan(table, range, detail)) {
             while (entries.next()) {
-                if (!visitor.take(entries.entry())) {
+                if (!visitor.take(counted(entries.entry()))) {
                     return entries.key();
                 }
                 countRead(table, entries.key());
@@ -137,8 +167,8 @@ public final class CountedTx {
         }
     }
 
-    private static long length(byte @Nullable [] key) {
-        return key == null ? 0 : key.length;
+    private static long length(byte @Nullable [] data) {
+        return data == null ? 0 : data.length;
     }
 
     /** As {@link Tx#put}. */

@@ -3,7 +3,6 @@ package io.blockdb.server.transactions;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.GuardedTx;
-import io.blockdb.service.MemoryBudget;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +22,7 @@ final class OpenTransaction {
 
     final GuardedTx transaction;
     final CountedTx counted;
-    final MemoryBudget.Account memory;
+    
 
     /** Completed when the transaction has ended. */
     final CompletableFuture<Void> end = new CompletableFuture<>();
@@ -43,14 +42,13 @@ final class OpenTransaction {
             String author,
             long openings,
             GuardedTx transaction,
-            CountedTx counted,
-            MemoryBudget.Account memory) {
+            CountedTx counted) {
         this.id = id;
         this.author = author;
         this.openings = openings;
         this.transaction = transaction;
         this.counted = counted;
-        this.memory = memory;
+        
     }
 
     /**

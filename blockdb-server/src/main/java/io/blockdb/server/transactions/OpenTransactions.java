@@ -141,15 +141,15 @@ public final class OpenTransactions implements AutoCloseable {
                         () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
                 .thenCompose(begun -> begun)
                 .thenApply(begun -> {
-                    MemoryBudget.Account account = memory.forState();
+                    
                     try {
                         if (open.size() >= OPEN_MAX) {
                             throw new StoreException(
                                     ErrorCode.BUSY,
                                     "this server already has " + OPEN_MAX + " open transactions, the maximum");
                         }
-                        CountedTx counted = new CountedTx(begun, begun.readOnly(), limits, account);
-                        add(new OpenTransaction(id, guard.caller().id(), openings, begun, counted, account), timeout);
+                        CountedTx counted = new CountedTx(begun, begun.readOnly(), limits, memory);
+                        add(new OpenTransaction(id, guard.caller().id(), openings, begun, counted), timeout);
                         return id;
                     } catch (RuntimeException e) {
                         begun.rollback();
@@ -329,6 +329,7 @@ public final class OpenTransactions implements AutoCloseable {
 
     /** Ends a request, and aborts the transaction if it has to be. */
     private void leave(OpenTransaction held) {
+        held.counted.endRequest();
         String reason = held.leave();
         if (reason != null) {
             held.transaction.rollback();
@@ -342,7 +343,7 @@ public final class OpenTransactions implements AutoCloseable {
             ended.put(held.id, new Fate(held.author, reason));
         }
         if (open.remove(held.id, held)) {
-            held.memory.close();
+            held.counted.close();
             held.end.complete(null);
         }
     }

@@ -56,6 +56,8 @@ final class TrialServer implements AutoCloseable {
 
     private static final Set<String> MEMBERSHIP = Set.of("addMember", "removeMember");
 
+    final MemoryBudget memory = MemoryBudget.ofHeap();
+
     private final Node node;
     private final Metrics metrics;
     private final Feed feed;
@@ -130,7 +132,7 @@ final class TrialServer implements AutoCloseable {
         metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
         feed = new Feed(new DatabaseSource(failing), FeedLimits.of(config.limits()));
         Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
-        MemoryBudget memory = MemoryBudget.ofHeap();
+        
         transactions = new OpenTransactions(failing, config.limits(), memory);
         http = new Api(config, failing, gate, memory, feed, transactions, monitoring, clock)
                 .server(null, List.of())

@@ -11,6 +11,7 @@ import io.blockdb.server.http.Asked;
 import io.blockdb.server.http.EventStream;
 import io.blockdb.server.http.FeedPlaces;
 import io.blockdb.server.http.Negotiation;
+import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.Routes;
 import io.blockdb.server.http.TablePaths;
@@ -98,6 +99,7 @@ public record WatchResource(Feed feed) {
             EventStream.headers(ctx);
             return;
         }
+        RequestMemory.of(ctx).countStream();
         ctx.future(() -> begin(ctx, request));
     }
 

@@ -148,7 +148,9 @@ final class LauncherIT {
                 "-cp",
                 DISTRIBUTION.resolve("lib") + "/*",
                 RequestTraining.class.getName(),
-"put", "key", "value");
+                "put",
+                "key",
+                "value");
 
         assertEquals("Successfully stored key-value pair\n", outcome.out, outcome.err);
     }

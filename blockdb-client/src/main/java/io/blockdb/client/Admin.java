@@ -101,7 +101,7 @@ public final class Admin {
      * @param lifetime in whole seconds; zero means until it is revoked
      */
     public IssuedToken createToken(String principal, String label, Duration lifetime) {
-        if (lifetime.isNegative() || lifetime.getNano() != 0) {
+        if (lifetime.getSeconds() < 0 || lifetime.getNano() != 0) {
             throw new IllegalArgumentException(
                     "a token's lifetime is zero or a whole number of seconds, not " + lifetime);
         }

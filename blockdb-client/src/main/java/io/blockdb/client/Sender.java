@@ -10,8 +10,8 @@ import io.blockdb.service.Task;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,7 +26,7 @@ import java.util.function.Function;
 final class Sender {
     private final Connection connection;
     private final HttpTransport transport;
-    private final Set<CompletableFuture<?>> underWay = ConcurrentHashMap.newKeySet();
+    private final Map<Errand, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
     Sender(List<URI> servers, HttpTransport transport) {
@@ -58,9 +58,9 @@ final class Sender {
                 result.completeExceptionally(cause instanceof CallException failed ? translated(failed) : cause);
             }
         });
-        underWay.add(result);
+        underWay.put(errand, result);
         CompletableFuture<?> unusedToo = result.whenComplete((value, failure) -> {
-            underWay.remove(result);
+            underWay.remove(errand);
             errand.cancel();
         });
         if (closed) {
@@ -138,7 +138,7 @@ final class Sender {
     /** Cancels operations in progress, closes the connections and refuses new operations. */
     void close() {
         closed = true;
-        underWay.forEach(operation -> operation.cancel(true));
+        underWay.values().forEach(operation -> operation.cancel(true));
         Disconnection.of(transport.http());
     }
 }

@@ -47,7 +47,7 @@ public final class EntryCalls {
 
     /** Reads the answer to a get, which must be about the key that was asked for. */
     static Entry found(Fields found, TableName table, byte[] key, long sequence, Detail detail) throws IOException {
-        if (!table.equals(found.tableOrNull()) || !Arrays.equals(key, found.bytes("key"))) {
+        if (!table.toString().equals(found.text("table")) || !Arrays.equals(key, found.bytes("key"))) {
             throw new IOException("it is about a different key than the one requested");
         }
         return entry(found, table, key, sequence, "", detail);

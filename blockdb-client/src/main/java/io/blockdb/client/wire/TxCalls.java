@@ -11,6 +11,7 @@ import io.blockdb.service.Written;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,22 +107,25 @@ public record TxCalls(String id) {
         if (!done.text("state").equals("committed")) {
             throw new IOException("the transaction is " + done.text("state") + ", not committed");
         }
+        return recorded(done);
+    }
+
+    private static Optional<Written> recorded(Fields done) throws IOException, MalformedException {
         return done.has("sequence_number") ? Optional.of(Writer.written(done, 1)) : Optional.empty();
     }
 
     /** An open transaction stays in doubt, because the commit may still be on its way. */
     private CompletableFuture<Optional<Written>> settle(Errand errand, CallException lost) {
-        Call<CompletableFuture<Optional<Written>>> state = Request.get(PATH)
+        record State(String name, String reason, Optional<Written> written) {}
+        Call<State> state = Request.get(PATH)
                 .segment(id)
-                .reading(found -> switch (found.text("state")) {
-                    case "committed" -> CompletableFuture.completedFuture(committed(found));
-                    case "aborted" ->
-                        CompletableFuture.failedFuture(new CallException(
-                                lost.request(), errand.server(), Problem.aborted(found.text("reason"))));
-                    default -> CompletableFuture.failedFuture(lost);
-                });
-        return errand.send(state)
-                .exceptionally(unanswered -> CompletableFuture.failedFuture(lost))
-                .thenCompose(outcome -> outcome);
+                .reading(found -> new State(found.text("state"), found.text("reason", ""), recorded(found)));
+        return errand.send(state).handle((found, unanswered) -> switch (unanswered == null ? found.name() : "open") {
+            case "committed" -> found.written();
+            case "aborted" ->
+                throw new CompletionException(
+                        new CallException(lost.request(), errand.server(), Problem.aborted(found.reason())));
+            default -> throw new CompletionException(lost);
+        });
     }
 }

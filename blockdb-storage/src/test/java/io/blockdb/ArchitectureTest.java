@@ -217,9 +217,10 @@ class ArchitectureTest {
 
     @Test
     void timeAndRandomnessComeOnlyFromTheEnvironment() {
+        // Certificates are files of connections, not of a database.
         noClasses()
                 .that()
-                .resideOutsideOfPackage("io.blockdb.io..")
+                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls")
                 .should()
                 .dependOnClassesThat(DescribedPredicate.describe(
                         "are clocks or randomness",

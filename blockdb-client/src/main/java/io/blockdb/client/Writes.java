@@ -33,9 +33,9 @@ final class Writes {
         this.trusted = trusted;
     }
 
-    Function<Errand, CompletableFuture<Commit>> of(Batch batch) {
+    Function<Errand, CompletableFuture<Commit>> of(Batch batch, boolean asBatch) {
         List<Write> writes = batch.writes();
-        Call<Commit> call = Writer.call(writes).in(ledger).map(Answers::commit);
+        Call<Commit> call = Writer.call(writes, asBatch).in(ledger).map(Answers::commit);
         return errand ->
                 writer.send(errand, call, writes, batch.idempotencyKey()).thenCompose(this::checked);
     }

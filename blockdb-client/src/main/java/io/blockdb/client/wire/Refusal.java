@@ -25,8 +25,8 @@ public final class Refusal {
         }
         if (problem.code() == ErrorCode.DUPLICATE_KEY) {
             // For a single put the server does not say which operation it was.
-            throw new DuplicateKeyException(
-                    problem.operations().isEmpty() ? List.of(0) : problem.operations(), message);
+            boolean single = failure.request().path().startsWith("/api/v1/put");
+            throw new DuplicateKeyException(single ? List.of(0) : problem.operations(), message);
         }
         for (RefusedException.Reason reason : RefusedException.Reason.values()) {
             if (reason.name().equals(problem.reason())) {

@@ -41,11 +41,15 @@ public final class Writer {
         policies.put(table, policy);
     }
 
-    /** The call that writes a batch, whole or not at all. */
-    public static Call<Written> call(List<Write> writes) {
+    /**
+     * The call that writes all or nothing.
+     *
+     * @param asBatch whether even a single write goes as a batch, whose refusal names the operation
+     */
+    public static Call<Written> call(List<Write> writes, boolean asBatch) {
         Write first = writes.get(0);
         Request request;
-        if (writes.size() > 1 || first.expected() != null) {
+        if (asBatch || writes.size() > 1 || first.expected() != null) {
             request = Request.post("/api/v1/batch", Request.Repeat.SAFE_WRITE, json -> batch(json, writes));
         } else if (first.value() == null) {
             request = Request.delete("/api/v1/keys", Request.Repeat.SAFE_WRITE).key(first.table(), first.key());

@@ -181,39 +181,43 @@ class RedisRightsTest {
     @ParameterizedTest
     @ValueSource(strings = {"nobody", "removed", "none", "other", "reader", "writer", "both", "auditor", "admin"})
     void aCommandNeedsItsRightsAloneAndInATransaction(String caller) throws IOException {
-        if (caller.equals("removed")) {
+        // A removed principal has logged in before, and each command is the first after its removal.
+        boolean removed = caller.equals("removed");
+        Map<String, RespClient> early = new HashMap<>();
+        if (removed) {
             add(caller, READER, WRITER);
-        }
-        Map<String, RespClient> clients = new HashMap<>();
-        for (Need need : Need.values()) {
-            for (String command : commands(need).toList()) {
-                clients.put(command, connect(caller));
-                clients.put("multi " + command, connect(caller));
+            for (String command :
+                    Stream.of(Need.values()).flatMap(RedisRightsTest::commands).toList()) {
+                early.put(command, connect(caller));
             }
-        }
-        if (caller.equals("removed")) {
             asAdmin("DELETE", "principals/" + ids.get(caller), "");
         }
-        for (Need need : Need.values()) {
-            for (String command : commands(need).toList()) {
-                String name = command.split(" ")[0];
-                try (RespClient alone = clients.get(command);
-                        RespClient queueing = clients.get("multi " + command)) {
-                    audit.clear();
-                    String reply = alone.say(command);
-                    assertEquals(!need.isMetBy(caller), isRefusal(reply), command + ": " + reply);
-                    assertEquals(
-                            isRefusal(reply),
-                            audit.stream().anyMatch(line -> line.matches("refused .* method=" + name + " .*")),
-                            command + ": " + audit);
+        try (RespClient usual = server.connect()) {
+            String login = removed || caller.equals("nobody") ? "reset" : "auth " + tokens.get(caller);
+            for (Need need : Need.values()) {
+                for (String command : commands(need).toList()) {
+                    try (RespClient own =
+                            removed ? early.get(command) : command.equals("quit") ? connect(caller) : null) {
+                        usual.say("reset", login);
+                        checkAlone(own == null ? usual : own, command, need.isMetBy(caller));
+                    }
                     if (need != Need.NOTHING) {
-                        reply = queueing.say("multi", command, "exec");
-                        boolean refusedAnyway = reply.matches(".*(not allowed|DISCARD without).*") && !isRefusal(reply);
-                        assertTrue(refusedAnyway || isRefusal(reply) != need.isMetBy(caller), command + ": " + reply);
+                        usual.say("reset", login);
+                        String reply = usual.say("multi", command, "exec");
+                        boolean neverQueued = reply.contains("not allowed") && !isRefusal(reply);
+                        assertTrue(neverQueued || isRefusal(reply) != need.isMetBy(caller), command + ": " + reply);
                     }
                 }
             }
         }
+    }
+
+    private void checkAlone(RespClient client, String command, boolean allowed) throws IOException {
+        audit.clear();
+        String reply = client.say(command);
+        assertEquals(!allowed, isRefusal(reply), command + ": " + reply);
+        String line = "refused .* method=" + command.split(" ", -1)[0] + " .*";
+        assertEquals(!allowed, audit.stream().anyMatch(each -> each.matches(line)), command + ": " + audit);
     }
 
     @ParameterizedTest

@@ -86,17 +86,18 @@ class RedisServerTest {
 
     @Test
     void countersLoseNothing() {
+        int rounds = Sample.size(3, 25);
         List<CompletableFuture<Void>> clients = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
             clients.add(CompletableFuture.runAsync(() -> {
                 try (RespClient client = server.connect()) {
-                    for (int n = 0; n < 25; n++) {
+                    for (int n = 0; n < rounds; n++) {
                         client.send("INCR", "counter");
                         client.send("MULTI");
                         client.send("INCR", "counter");
                         client.send("EXEC");
                     }
-                    for (int n = 0; n < 100; n++) {
+                    for (int n = 0; n < 4 * rounds; n++) {
                         String reply = client.reply();
                         assertTrue(!reply.startsWith("-"), reply);
                     }
@@ -107,7 +108,7 @@ class RedisServerTest {
         }
         clients.forEach(CompletableFuture::join);
         try (RespClient client = server.connect()) {
-            assertEquals("\"400\"", client.ask("GET", "counter"));
+            assertEquals("\"" + 16 * rounds + "\"", client.ask("GET", "counter"));
         } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
         }
@@ -226,7 +227,7 @@ class RedisServerTest {
         try (RespClient client = server.connect();
                 RespClient other = server.connect()) {
             assertEquals("+OK", client.say("SET first 1"));
-            for (int i = 0; i < Sample.size(8, 200); i++) {
+            for (int i = 0; i < Sample.size(3, 200); i++) {
                 String key = "once" + i;
                 other.send("SET", "brief-of-other", "1", "PX", "1");
                 assertEquals(
@@ -369,7 +370,7 @@ class RedisServerTest {
     void noMessageFollowsTheEndOfItsSubscription() throws IOException {
         try (RespClient listener = server.connect();
                 RespClient sender = server.connect()) {
-            for (int round = 0; round < Sample.size(30, 1_000); round++) {
+            for (int round = 0; round < Sample.size(10, 1_000); round++) {
                 assertEquals("[\"subscribe\", \"busy\", :1]", listener.say("SUBSCRIBE busy"));
                 assertEquals(":1", sender.say("PUBLISH busy first"));
                 sender.raw(RespClient.latin("PUBLISH busy more\r\n".repeat(50)));

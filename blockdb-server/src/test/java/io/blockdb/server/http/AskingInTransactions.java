@@ -25,12 +25,6 @@ final class AskingInTransactions {
         return asking.request(id);
     }
 
-    private static OutcomeUnknownException unknown() throws ReflectiveOperationException {
-        Constructor<OutcomeUnknownException> constructor =
-                OutcomeUnknownException.class.getDeclaredConstructor(Throwable.class);
-        constructor.setAccessible(true);
-        return constructor.newInstance(new IOException("a test"));
-    }
 
     private static final List<String> IN_TRANSACTIONS =
             List.of("transactionGet", "transactionScan", "transactionPut", "transactionDelete");
@@ -86,7 +80,7 @@ final class AskingInTransactions {
             ask(operation).with("tx_id", "none").expect(404);
         }
         meetOthers(server);
-        server.fail(unknown(), true);
+        server.fail(new OutcomeUnknownException("the sync failed", null), true);
         id = ask("begin").expect(201).field("tx_id");
         ask("commit").with("tx_id", id).expect(504);
         server.fail(new DiskFullException("/var/lib/blockdb", 1, 2, 3), true);

@@ -29,6 +29,21 @@ final class AskingInTransactions {
     private static final List<String> IN_TRANSACTIONS =
             List.of("transactionGet", "transactionScan", "transactionPut", "transactionDelete");
 
+    /** Reads an entry with its author in every way, and an erased one. The caller must be a principal. */
+    void authors() throws IOException {
+        String key = "\"table\":\"signed\",\"key\":\"k\"";
+        ask("createTable").body("{\"name\":\"signed\",\"erasable\":true}").expect(201);
+        ask("put").body("{" + key + ",\"value\":\"v\"}").expect(201);
+        ask("get").with("table", "signed").with("key", "k").expect(200);
+        ask("history").with("table", "signed").with("key", "k").expect(200);
+        ask("scan").with("table", "signed").without("prefix").with("authors", true).expect(200);
+        String id = ask("begin").expect(201).field("tx_id");
+        ask("transactionGet").with("tx_id", id).body("{" + key + ",\"authors\":true}").expect(200);
+        ask("erase").body("{" + key + ",\"reason\":\"asked\"}").expect(200);
+        ask("transactionScan").with("tx_id", id).body("{\"table\":\"signed\",\"authors\":true}").expect(200);
+        ask("rollback").with("tx_id", id).expect(200);
+    }
+
     /** Commits a transaction, and returns its id. */
     private String committed() throws IOException {
         String id = ask("begin").expect(201).field("tx_id");

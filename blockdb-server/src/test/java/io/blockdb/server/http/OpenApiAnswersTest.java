@@ -540,6 +540,7 @@ class OpenApiAnswersTest {
             ask("put").expect(201);
             ask("watch").with("from", 0).expectEvents("invoice-17");
             tokens();
+            new AskingInTransactions(asking).authors();
             bodies();
             asking.everywhere(400, request -> request.with("role", "king"));
             asking.everywhere(404, request -> request);

@@ -88,6 +88,25 @@ final class JavaExamplesTest {
     }
 
     private void run(Example example, BlockDb db, BlockDbClient client, int port) throws Exception {
+        if (!example.text().contains("admin.addPrincipal")) {
+            runWith(example, db, client, port);
+            return;
+        }
+        // Only a server with authentication manages principals.
+        CliHarness cli = new CliHarness(temp.resolve("guarded"));
+        cli.run("auth", "add-principal", "root", "--role", "admin").done();
+        String token = cli.run("auth", "token", "create", "root").done().strip();
+        Map<String, String> settings =
+                Map.of("database.data_dir", cli.directory().toString(), "server.port", "0", "auth.enabled", "true");
+        try (Server server = Server.start(ServerConfig.of(settings));
+                BlockDbClient root = BlockDbClient.builder("http://127.0.0.1:" + server.port())
+                        .token(token)
+                        .build()) {
+            runWith(example, db, root, server.port());
+        }
+    }
+
+    private void runWith(Example example, BlockDb db, BlockDbClient client, int port) throws Exception {
         Matcher program = PROGRAM.matcher(example.text());
         boolean whole = program.find();
         String name = whole ? program.group(1) : "Statements";

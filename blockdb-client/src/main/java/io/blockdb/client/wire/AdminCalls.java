@@ -146,28 +146,28 @@ public final class AdminCalls {
     public static Call<Fields> verify(VerifyScope scope, @Nullable Checkpoint remembered) {
         TableName table = scope.table();
         byte[] key = scope.key();
-        return done(Request.post("/verify", Request.Repeat.READ, json -> {
-                    if (scope.fromHeight() > 0) {
-                        json.writeNumberField("from", scope.fromHeight());
-                    }
-                    if (scope.quick()) {
-                        json.writeBooleanField("quick", true);
-                    }
-                    if (table != null) {
-                        json.writeStringField("table", table.toString());
-                    }
-                    if (key != null) {
-                        json.writeStringField("key", Request.base64(key));
-                        json.writeStringField("encoding", "base64");
-                    }
-                    if (remembered != null) {
-                        json.writeStringField("checkpoint", remembered.note());
-                    }
-                    if (!scope.claims().isEmpty()) {
-                        claims(json, scope.claims());
-                    }
-                })
-                .slow());
+        Request request = Request.post("/verify", Request.Repeat.READ, json -> {
+            if (scope.fromHeight() > 0) {
+                json.writeNumberField("from", scope.fromHeight());
+            }
+            if (scope.quick()) {
+                json.writeBooleanField("quick", true);
+            }
+            if (table != null) {
+                json.writeStringField("table", table.toString());
+            }
+            if (key != null) {
+                json.writeStringField("key", Request.base64(key));
+                json.writeStringField("encoding", "base64");
+            }
+            if (remembered != null) {
+                json.writeStringField("checkpoint", remembered.note());
+            }
+            if (!scope.claims().isEmpty()) {
+                claims(json, scope.claims());
+            }
+        });
+        return Call.of(request.slow(), Answer::fields);
     }
 
     /** A request has one set of keys for all checkpoints. */

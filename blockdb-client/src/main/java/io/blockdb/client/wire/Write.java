@@ -23,9 +23,9 @@ public record Write(
     /** The condition that a key is absent. */
     public static final long ABSENT = -1;
 
-    /** Whether it is a put without a lifetime or a condition. */
+    /** Whether it is a put that means the same whenever it arrives. */
     boolean isPlain() {
-        return value != null && ttlSeconds == 0 && expiresAt == 0 && expected == null;
+        return value != null && ttlSeconds == 0 && expected == null;
     }
 
     /** Writes its fields. The encoding of the request must be base64. */

@@ -22,7 +22,6 @@ final class OpenTransaction {
 
     final GuardedTx transaction;
     final CountedTx counted;
-    
 
     /** Completed when the transaction has ended. */
     final CompletableFuture<Void> end = new CompletableFuture<>();
@@ -37,18 +36,12 @@ final class OpenTransaction {
     @GuardedBy("this")
     private @Nullable String doom;
 
-    OpenTransaction(
-            String id,
-            String author,
-            long openings,
-            GuardedTx transaction,
-            CountedTx counted) {
+    OpenTransaction(String id, String author, long openings, GuardedTx transaction, CountedTx counted) {
         this.id = id;
         this.author = author;
         this.openings = openings;
         this.transaction = transaction;
         this.counted = counted;
-        
     }
 
     /**

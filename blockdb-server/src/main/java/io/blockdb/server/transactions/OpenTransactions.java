@@ -141,7 +141,6 @@ public final class OpenTransactions implements AutoCloseable {
                         () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
                 .thenCompose(begun -> begun)
                 .thenApply(begun -> {
-                    
                     try {
                         if (open.size() >= OPEN_MAX) {
                             throw new StoreException(

@@ -25,7 +25,6 @@ final class AskingInTransactions {
         return asking.request(id);
     }
 
-
     private static final List<String> IN_TRANSACTIONS =
             List.of("transactionGet", "transactionScan", "transactionPut", "transactionDelete");
 
@@ -36,11 +35,21 @@ final class AskingInTransactions {
         ask("put").body("{" + key + ",\"value\":\"v\"}").expect(201);
         ask("get").with("table", "signed").with("key", "k").expect(200);
         ask("history").with("table", "signed").with("key", "k").expect(200);
-        ask("scan").with("table", "signed").without("prefix").with("authors", true).expect(200);
+        ask("scan")
+                .with("table", "signed")
+                .without("prefix")
+                .with("authors", true)
+                .expect(200);
         String id = ask("begin").expect(201).field("tx_id");
-        ask("transactionGet").with("tx_id", id).body("{" + key + ",\"authors\":true}").expect(200);
+        ask("transactionGet")
+                .with("tx_id", id)
+                .body("{" + key + ",\"authors\":true}")
+                .expect(200);
         ask("erase").body("{" + key + ",\"reason\":\"asked\"}").expect(200);
-        ask("transactionScan").with("tx_id", id).body("{\"table\":\"signed\",\"authors\":true}").expect(200);
+        ask("transactionScan")
+                .with("tx_id", id)
+                .body("{\"table\":\"signed\",\"authors\":true}")
+                .expect(200);
         ask("rollback").with("tx_id", id).expect(200);
     }
 

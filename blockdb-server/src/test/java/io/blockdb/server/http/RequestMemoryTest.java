@@ -25,24 +25,30 @@ class RequestMemoryTest {
         try (TrialServer server = new TrialServer(directory)) {
             RunningServer http = RunningServer.at(server.port());
             assertEquals(201, http.post("/api/v1/put", put("long", LONG)).status());
-            String transaction = "/api/v1/tx/" + JsonTree.object(JsonTree.parse(http.post("/api/v1/tx", "").body())).get("tx_id");
-            
+            String transaction = "/api/v1/tx/"
+                    + JsonTree.object(JsonTree.parse(http.post("/api/v1/tx", "").body()))
+                            .get("tx_id");
 
             try (MemoryBudget.Account others = server.memory.forRequest()) {
                 // The first put may give its memory back a moment after its answer.
                 ShardedServers.await("only the transaction takes memory", () -> server.memory.taken() < LONG.length());
                 assertTrue(others.tryTake(server.memory.max() - server.memory.taken()));
 
-                assertEquals(429, http.post("/api/v1/put", put("other", "x".repeat(20_000))).status());
+                assertEquals(
+                        429,
+                        http.post("/api/v1/put", put("other", "x".repeat(20_000)))
+                                .status());
                 assertEquals(429, http.get("/api/v1/get/long").status());
-                assertEquals(429, http.post(transaction + "/put", put("short", "v")).status());
+                assertEquals(
+                        429, http.post(transaction + "/put", put("short", "v")).status());
                 assertEquals(429, http.get(WATCH).status());
                 assertEquals(201, http.post("/api/v1/put", put("short", "v")).status());
                 assertEquals(200, http.get("/api/v1/get/short").status());
             }
 
             assertEquals(200, http.get("/api/v1/get/long").status());
-            assertEquals(200, http.post(transaction + "/get", "{\"key\":\"long\"}").status());
+            assertEquals(
+                    200, http.post(transaction + "/get", "{\"key\":\"long\"}").status());
             assertEquals(200, http.post(transaction + "/rollback", "").status());
             ShardedServers.await("all memory is given back", () -> server.memory.taken() == 0);
         }

@@ -132,7 +132,7 @@ final class TrialServer implements AutoCloseable {
         metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
         feed = new Feed(new DatabaseSource(failing), FeedLimits.of(config.limits()));
         Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
-        
+
         transactions = new OpenTransactions(failing, config.limits(), memory);
         http = new Api(config, failing, gate, memory, feed, transactions, monitoring, clock)
                 .server(null, List.of())

@@ -162,7 +162,7 @@ public final class ExportCommand extends BaseCommand {
                 });
                 target.complete();
             }
-            long behind = database.height() + 1 - checkpoint.treeSize();
+            long behind = database.now().cut().height(0) + 1 - checkpoint.treeSize();
             if (behind > 0) {
                 messages()
                         .note(Counts.format(behind, "block") + " left out because the checkpoint does not cover "

@@ -2,13 +2,19 @@ package io.blockdb.db;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
+import io.blockdb.db.commit.ReadRanges;
+import io.blockdb.db.commit.Writes;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlock;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.TransactionsTable;
+import io.blockdb.db.state.KeyCursor;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.Views;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.CommitRecord;
@@ -34,14 +40,17 @@ import org.jspecify.annotations.Nullable;
  * Only an erasure waits for a lock.
  *
  * <p>Threading: any thread.
+ *
+ * @hidden
  */
+@Internal
 public final class ShardLedger {
     /** With their pauses, these take longer than a part stays open whose coordinator has failed. */
     private static final int ERASE_ATTEMPTS = 500;
 
     private static final long ERASE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    private final Engine engine;
+    private final LedgerState state;
     private final Views views;
     private final Writes writes;
     private final LastBlock blocks;
@@ -56,17 +65,17 @@ public final class ShardLedger {
      */
     public record Dependency(long height, long firstSequence, LedgerId ledger, long sequence) {}
 
-    ShardLedger(Engine engine, Views views, Writes writes) {
-        this.engine = engine;
+    ShardLedger(LedgerState state, Views views, Writes writes) {
+        this.state = state;
         this.views = views;
         this.writes = writes;
-        this.blocks = new LastBlock(engine.ledger());
+        this.blocks = new LastBlock(state.ledger());
     }
 
     /** The shards that this ledger is one of, or null if it is no shard. */
     public @Nullable ShardLayout layout() throws IOException {
         byte[] value =
-                engine.level() < ShardsTable.LEVEL ? null : views.now().get(SystemTables.SHARDS, ShardsTable.key());
+                state.level() < ShardsTable.LEVEL ? null : views.now().get(SystemTables.SHARDS, ShardsTable.key());
         return value == null ? null : ShardsTable.parse(value);
     }
 
@@ -81,7 +90,7 @@ public final class ShardLedger {
 
     /** The properties of a table, whether it was created or not. */
     public TableInfo table(TableName name) {
-        return engine.catalog().of(name);
+        return state.catalog().of(name);
     }
 
     /**
@@ -114,12 +123,12 @@ public final class ShardLedger {
 
     /** The parts that are open in a snapshot, in the order of the ledger. */
     public List<OpenPart> open(Snapshot snapshot) throws IOException {
-        return engine.openParts().at(snapshot.sequence());
+        return state.openParts().at(snapshot.sequence());
     }
 
     /** The part that the entry with a sequence has opened, also if it has ended. */
     public OpenPart prepared(long sequence) throws IOException {
-        return engine.openParts().prepared(sequence);
+        return state.openParts().prepared(sequence);
     }
 
     /** The entry of a transaction in {@code _tx}, or null. */
@@ -156,7 +165,7 @@ public final class ShardLedger {
             EntryLeaf leaf = block.leaf(number);
             boolean same = operations.get(i) instanceof Operation.Put put
                     ? is(leaf, EntryLeaf.KIND_PUT, put.table(), put.key())
-                            && (engine.erasedBy(first + i, Long.MAX_VALUE) >= 0
+                            && (state.erasedBy(first + i, Long.MAX_VALUE) >= 0
                                     || Arrays.equals(blocks.value(block, number).value(), put.value()))
                     : operations.get(i) instanceof Operation.Delete delete
                             && is(leaf, EntryLeaf.KIND_DELETE, delete.table(), delete.key());
@@ -199,7 +208,7 @@ public final class ShardLedger {
 
     /** The first entry that has the value of an entry: its intention if a part has written it, and otherwise itself. */
     long firstCopyOf(long sequence) throws IOException {
-        String transaction = engine.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
+        String transaction = state.level() < ShardsTable.LEVEL ? null : transactionOf(sequence);
         Revision outcome = transaction == null ? null : outcome(transaction);
         DoneRecord done = outcome == null ? null : DoneRecord.parse(Objects.requireNonNull(outcome.value()));
         return outcome == null || done == null ? sequence : done.prepared() - (outcome.sequence() - sequence);
@@ -228,7 +237,7 @@ public final class ShardLedger {
     public List<String> brokenTransactions(List<Long> entries) throws IOException {
         ShardLayout layout = Objects.requireNonNull(layout(), "this ledger is no shard");
         List<String> broken = new ArrayList<>();
-        try (Cursor outcomes = views.snapshot().cursor(SystemTables.TRANSACTIONS, KeyRange.all())) {
+        try (KeyCursor outcomes = views.now().cursor(SystemTables.TRANSACTIONS, KeyRange.all())) {
             while (outcomes.next()) {
                 Map<LedgerId, Long> needs = new HashMap<>();
                 addNeeds(outcomes.value(), needs);

@@ -1,6 +1,9 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.commit.KeyMap;
+import io.blockdb.db.commit.ReadRanges;
+import io.blockdb.db.state.View;
 import io.blockdb.locks.LockMode;
 import io.blockdb.locks.LockOwner;
 import io.blockdb.locks.LockTarget;

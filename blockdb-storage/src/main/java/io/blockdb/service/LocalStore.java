@@ -75,8 +75,9 @@ public final class LocalStore implements HostedStore {
                     "'" + cut + "' is a cut of several shards, but this is one ledger; give a height");
         }
         try {
-            Snapshot snapshot =
-                    cut != null ? db.snapshotAt(cut.height(0)) : micros != null ? db.snapshotAtTime(micros) : db.snapshot();
+            Snapshot snapshot = cut != null
+                    ? db.snapshotAt(cut.height(0))
+                    : micros != null ? db.snapshotAtTime(micros) : db.snapshot();
             return new LocalMoment(replica, db, snapshot.announcing(at.values()));
         } catch (IllegalArgumentException e) {
             throw new NoSuchMomentException(e);
@@ -148,7 +149,8 @@ public final class LocalStore implements HostedStore {
 
     @Override
     public boolean hasUniqueIndex(TableName table) throws IOException {
-        return replica.database().indexes().stream().anyMatch(index -> index.unique() && index.table().equals(table));
+        return replica.database().indexes().stream()
+                .anyMatch(index -> index.unique() && index.table().equals(table));
     }
 
     @Override

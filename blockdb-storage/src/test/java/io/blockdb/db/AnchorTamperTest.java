@@ -62,6 +62,7 @@ class AnchorTamperTest {
             olderAnchor = disk.content(ANCHOR);
             put(db, 5, BLOCKS);
             db.engine()
+                    .state()
                     .index()
                     .freeze(java.util.Objects.requireNonNull(db.engine().head()));
             new Quiet(db).await();

@@ -18,6 +18,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.PrincipalsTable;
+import io.blockdb.db.state.View;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ProofExportChecker;
@@ -62,7 +63,7 @@ class PrincipalsTest {
 
     /** The value of a key of {@code _credentials}, which only the engine can read. */
     private static String stored(BlockDb db, byte[] key) throws IOException {
-        View view = new View(db.engine(), db.engine().published().entries(), 0, null);
+        View view = new View(db.engine().state(), db.snapshot().sequence(), 0, null);
         Revision found = view.credential(key);
         assertNotNull(found);
         assertNotNull(found.value());
@@ -225,6 +226,7 @@ class PrincipalsTest {
                 assertEquals(
                         root.id(),
                         db.engine()
+                                .state()
                                 .ledger()
                                 .blockOfSequence(revision.sequence())
                                 .leaf(0)

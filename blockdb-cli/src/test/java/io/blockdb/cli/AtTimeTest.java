@@ -1,5 +1,7 @@
 package io.blockdb.cli;
 
+import java.time.ZoneOffset;
+import java.time.LocalDate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -48,12 +50,20 @@ final class AtTimeTest {
     }
 
     @Test
+    void aDateIsItsEndAndTodayIsThePresent() {
+        assertTrue(cli.run("get", "k", "--at", "1999-12-31").err().contains("no database at 1999-12-31T23:59:59.999999Z"));
+        // If midnight passes meanwhile, the end of that day has the same state.
+        String today = LocalDate.now(ZoneOffset.UTC).toString();
+        assertEquals(cli.run("scan", "-t", "t").done(), cli.run("scan", "-t", "t", "--at", today).done());
+    }
+
+    @Test
     void refusesTimesWithoutAState() {
         cli.run("get", "k", "--at", "2026-02-30")
                 .failed(
                         2,
                         "Error: invalid value for option '--at': '2026-02-30' is not a time: write it like"
-                                + " 2026-12-31T23:59:59Z or 2026-12-31T23:59:59+01:00; see 'blockdb-cli get --help'");
+                                + " 2026-06-30 or 2026-06-30T23:59:59Z; see 'blockdb-cli get --help'");
         cli.run("get", "k", "--at", "noon")
                 .failed(
                         2,

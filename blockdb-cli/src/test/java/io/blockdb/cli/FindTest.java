@@ -85,6 +85,36 @@ final class FindTest {
                 .failed(1, "Error: table 'invoices' has no index 'by_customer'");
     }
 
+    private void importBank() {
+        cli.input("id,day,amount\n1,2026-03-31,900.10\n2,2026-03-01,\"12,400.00\"\n3,2026-04-01,0.20\n4,,0.0000001\n")
+                .run("import", "-", "--format", "csv", "--key", "id", "-t", "bank").done();
+    }
+
+    private String warnings(String where) {
+        return cli.run("find", "bank", "--where", where, "--limit", "1").err();
+    }
+
+    @Test
+    void warnsOfWhatItCannotReadAlsoWithAnIndex() {
+        importBank();
+        String odd = "Warning: amount:number has another type or form in 1 entry, such as '2' with \"12,400.00\"; 'import --type' converts such texts\n";
+        assertEquals(odd, warnings("amount:number > 0"));
+        assertEquals("Warning: amount has another type or form in 4 entries, such as '1' with \"900.10\"; amount:number reads texts as numbers\n", warnings("amount > 100"));
+        assertEquals("Warning: no entry has the field amout (did you mean amount?)\n", warnings("amout > 100"));
+        cli.run("index", "create", "bank", "by_amount", "--field", "amount:number").done();
+        assertEquals(odd, warnings("amount:number > 100"));
+    }
+
+    @Test
+    void printsGroupsAndChosenFields() {
+        importBank();
+        assertEquals("day:month,sum(amount:number),count\n2026-03,900.10,2\n2026-04,0.20,1\n,0.0000001,1\n",
+                cli.run("find", "bank", "--group-by", "day:month", "--sum", "amount:number", "-o", "csv").out());
+        assertEquals("{\"min(total)\":0,\"max(total)\":290,\"count\":30}\n", cli.run(arguments("--min", "total", "--max", "total")).done());
+        assertEquals("key,encoding,total\ni07,text,70\n", cli.run(arguments("--where", "total = 70", "--fields", "total", "-o", "csv")).done());
+        assertTrue(cli.run(arguments("--sum", "total", "--order", "total")).err().contains("take no --order"));
+    }
+
     @Test
     void aUniqueIndexRefusesASecondKey() {
         cli.run("index", "create", "default", "by_n", "--field", "n", "--unique")
@@ -99,7 +129,7 @@ final class FindTest {
         cli.run(arguments("--where", "customer"))
                 .failed(
                         2,
-                        "Error: 'customer': expected =, <, <=, >, >= or 'starts with' at character 9, found the end");
+                        "Error: 'customer': expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 9, found the end");
         cli.run(arguments("--scan-limit", "5", "--count"))
                 .failed(
                         2,

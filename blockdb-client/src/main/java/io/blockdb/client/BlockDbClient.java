@@ -1,5 +1,6 @@
 package io.blockdb.client;
 
+import io.blockdb.db.Hits;
 import io.blockdb.base.LedgerId;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.Call;
@@ -342,7 +343,12 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public Found findPage(Find find, @Nullable String cursor) {
         return sender.call(find.page(Detail.VALUE, cursor)
-                .map(page -> new Found(Answers.rows(page), page.index(), page.examined())));
+                .map(Found::of));
+    }
+
+    /** The groups of a search with {@link Find#groupBy} or {@link Find#sum}. {@link #findPage} also has the gaps. */
+    public Iterable<Hits.Group> groups(Find find) {
+        return () -> new Listing<>(cursor -> findPage(find, cursor).pageOfGroups());
     }
 
     /** Like {@link #find}, but without the values. */

@@ -48,6 +48,31 @@ public final class Find {
         return with("order", fields);
     }
 
+    /** Makes a group for each value of these fields, or of {@code date:day}, {@code date:month} or {@code date:year}. */
+public Find groupBy(String fields) {
+return with("group_by", fields);
+}
+
+/** Adds up these fields exactly, for each of the {@link BlockDbClient#groups}. */
+public Find sum(String fields) {
+return with("sum", fields);
+}
+
+/** Asks for the smallest values of these fields in each group. */
+public Find min(String fields) {
+return with("min", fields);
+}
+
+/** Asks for the greatest values of these fields in each group. */
+public Find max(String fields) {
+return with("max", fields);
+}
+
+/** Reads the table even if an index would help, so that {@link Found#gaps} counts all entries. */
+    public Find withoutIndex() {
+        return with("no_index", true);
+    }
+
     /** Searches the state after the block of this height. */
     public Find at(long height) {
         return with("at", height);
@@ -95,10 +120,6 @@ public final class Find {
     }
 
     private Selection selection() {
-        return Selection.find(
-                table,
-                (String) parameters.getOrDefault("where", ""),
-                (String) parameters.getOrDefault("order", ""),
-                (Long) parameters.get("scan_limit"));
+        return Selection.find(table, parameters);
     }
 }

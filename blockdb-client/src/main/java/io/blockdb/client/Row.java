@@ -1,5 +1,8 @@
 package io.blockdb.client;
 
+import java.util.Map;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Query;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,5 +27,14 @@ public record Row(Key key, byte @Nullable [] value, long sequence, long expiresA
             throw new IllegalStateException("the value was erased");
         }
         return StrictText.text(value, "the value");
+    }
+
+    /**
+     * Some fields of the JSON value, such as {@code customer.name, total}, as {@link Query#select} returns them.
+     *
+     * @throws IllegalArgumentException if the names cannot be read
+     */
+    public Map<String, @Nullable Object> fields(String names) {
+        return Query.of(TableName.DEFAULT).fields(names).select(value);
     }
 }

@@ -134,7 +134,7 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
     @Override
     public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
         TableName table = ofClients(query.table());
-        Searches.Result found = reads.search(query, cut, goingOn);
+        Searches.Page found = reads.search(query, cut, goingOn);
         List<Matches.Hit> hits = found.hits().stream()
                 .map(hit -> new Matches.Hit(
                         hit.row().key(),
@@ -142,7 +142,7 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
                         hit.position(),
                         () -> entry(table, hit.row(), null, detail)))
                 .toList();
-        return new Matches(hits, found.next(), found.count(), found.examined(), found.index());
+        return new Matches(hits, found.next(), found.rest());
     }
 
     @Override

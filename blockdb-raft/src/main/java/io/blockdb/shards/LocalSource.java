@@ -249,12 +249,20 @@ record LocalSource(LocalParticipant replica) implements Source {
 
     @Override
     public Searches.Result search(Question question, byte @Nullable [] after, Cut cut) throws IOException {
-        return search(question, after, cut, new Deadline(Shards.READ_PATIENCE));
+        return inquire(question.query(), after, cut, new Deadline(Shards.READ_PATIENCE)).result();
     }
 
-    Searches.Result search(Question question, byte @Nullable [] after, Cut cut, Runnable goingOn) throws IOException {
-        Query query = question.query();
+    @Override
+    public Searches.Answer inquire(Inquiry inquiry, byte @Nullable [] after, Cut cut) throws IOException {
+        return inquire(inquiry.query(), after, cut, new Deadline(Shards.READ_PATIENCE));
+    }
+
+    Searches.Answer inquire(Query query, byte @Nullable [] after, Cut cut, Runnable goingOn) throws IOException {
         Moment moment = moment(query.table(), new Footprint().addRead(query.table(), KeyRange.all()), cut);
+        if (query.isCounting() || query.isGrouped()) {
+            Hits all = moment.base.search(query.after(query.isGrouped() ? after : null), goingOn, moment.late);
+            return Searches.Answer.of(List.of(), all.next(), all);
+        }
         boolean ordered = !query.order().isBlank();
         byte[] start = after == null || ordered
                 ? after
@@ -269,20 +277,14 @@ record LocalSource(LocalParticipant replica) implements Source {
                 keys.put(reached, hit.key());
             }
         }
-        long count = hits.count();
+        
         for (byte[] key : moment.late.keySet()) {
             Hits.Hit hit = match(query, moment.of(key), key);
-            count += (hit == null ? 0 : 1) - (match(query, moment.base, key) == null ? 0 : 1);
-            if (hit != null && !query.isCounting()) {
+            if (hit != null) {
                 keys.put(ordered ? hit.position() : Searches.marked(AMONG_LATE, key), key);
             }
         }
-        return new Searches.Result(
-                hits(moment, query.table(), after == null ? keys : keys.tailMap(after, false)),
-                hits.complete() ? null : reached,
-                count,
-                hits.examined(),
-                hits.index());
+        return Searches.Answer.of(hits(moment, query.table(), after == null ? keys : keys.tailMap(after, false)), hits.complete() ? null : reached, hits);
     }
 
     private static Hits.@Nullable Hit match(Query query, Snapshot snapshot, byte[] key) throws IOException {

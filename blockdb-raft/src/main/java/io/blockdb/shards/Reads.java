@@ -272,7 +272,7 @@ public final class Reads {
     }
 
     /** As {@link Snapshot#search(Query, Runnable)}. The limit of entries to read holds for each shard. */
-    public Searches.Result search(Query query, Cut cut, Runnable goingOn) throws IOException {
+    public Searches.Page search(Query query, Cut cut, Runnable goingOn) throws IOException {
         return Searches.run(router, query, cut, goingOn);
     }
 

@@ -1,5 +1,11 @@
 package io.blockdb.shards;
 
+import java.util.Map;
+import java.util.HashMap;
+import java.util.ArrayList;
+import java.math.BigDecimal;
+import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
 import io.blockdb.service.Cut;
 import java.io.IOException;
@@ -11,8 +17,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the searches of all shards. With an order, positions of all shards compare with each other. Without one, a search
- * goes from shard to shard, and a position begins with the number of its shard.
+ * Merges the searches of all shards. With an order or groups, positions of all shards compare with each other. Otherwise a
+ * search goes from shard to shard, and a position begins with the number of its shard.
  */
 public final class Searches {
     /**
@@ -24,57 +30,125 @@ public final class Searches {
     public record Hit(Row row, byte[] position) {}
 
     /**
-     * A page of a search.
+     * A page of a search in one shard.
      *
      * @param hits the entries, in order
      * @param next where the search continues, or null if it is complete
      * @param count the number of all entries, if the search only counts
      * @param examined how many entries were read
-     * @param index the name of the index that all shards have used, or null
+     * @param index the name of the index that was used, or null
      */
-    public record Result(
+    record Result(
             List<Hit> hits,
             byte @Nullable [] next,
             long count,
             long examined,
             @Nullable String index) {}
 
+    /** A result with its gaps and groups. */
+    record Answer(Result result, List<Hits.Gap> gaps, List<Group> groups) {
+        static Answer of(List<Hit> hits, byte @Nullable [] next, Hits rest) {
+            return new Answer(
+                    new Result(hits, next, rest.count(), rest.examined(), rest.index()),
+                    rest.gaps(),
+                    rest.groups().stream().map(Group::of).toList());
+        }
+
+        /** Everything but the entries. */
+        Hits rest(Query query) {
+            List<String> names = query.columns();
+            return new Hits(List.of(), result.count, result.next == null, result.examined, result.index, gaps,
+                    groups.stream().map(group -> group.named(names)).toList());
+        }
+    }
+
+    /** A {@link Hits.Group} between members. */
+    record Group(long count, List<Cell> values, byte[] position) {
+        static Group of(Hits.Group group) {
+            List<Cell> cells = new ArrayList<>();
+            group.values().forEach((name, value) -> cells.add(Cell.of(value)));
+            return new Group(group.count(), cells, group.position());
+        }
+
+        Hits.Group named(List<String> names) {
+            Map<String, @Nullable Object> named = new HashMap<>();
+            for (int i = 0; i < values.size(); i++) {
+                named.put(names.get(i), values.get(i).value());
+            }
+            return new Hits.Group(count, named, position);
+        }
+    }
+
+    /** A value of a group. At most one component is not null. */
+    record Cell(@Nullable String number, @Nullable String text, @Nullable String truth) {
+        static Cell of(@Nullable Object value) {
+            return new Cell(
+                    value instanceof BigDecimal ? value.toString() : null,
+                    value instanceof String ? value.toString() : null,
+                    value instanceof Boolean ? value.toString() : null);
+        }
+
+        @Nullable Object value() {
+            return number != null ? new BigDecimal(number) : truth != null ? (Object) Boolean.valueOf(truth) : text;
+        }
+    }
+
+    /**
+     * A page of a search in all shards.
+     *
+     * @param hits the entries, in order
+     * @param next where the search continues, or null if it is complete
+     * @param rest everything but the entries
+     */
+    public record Page(List<Hit> hits, byte @Nullable [] next, Hits rest) {}
+
     private Searches() {}
 
     /** @param goingOn cannot reach the search of another member */
-    static Result run(Router router, Query query, Cut cut, Runnable goingOn) throws IOException {
+    static Page run(Router router, Query query, Cut cut, Runnable goingOn) throws IOException {
         byte[] after = query.after();
-        boolean ordered = !query.order().isBlank();
+        boolean ordered = !query.order().isBlank() || query.isGrouped();
         int first = after == null || ordered ? 0 : after.length < 2 ? -1 : after[0];
         if (first < 0 || first >= cut.heights().size()) {
             throw new IllegalArgumentException("the search cannot continue there: the position is of another search");
         }
-        Source.Question question = new Source.Question(
-                query.table(), query.where(), query.order(), query.limit(), query.scanMax(), query.isCounting());
-        List<Result> results =
+        List<Answer> answers =
                 router.each(router.all().subList(first, cut.heights().size()), shard -> {
                     byte[] start = ordered || after == null
                             ? after
                             : shard == first ? Arrays.copyOfRange(after, 1, after.length) : null;
-                    Result result = router.read(
-                            shard,
-                            source -> source instanceof LocalSource here
-                                    ? here.search(question, start, cut, goingOn)
-                                    : source.search(question, start, cut));
-                    return ordered ? result : inShard(shard, result);
+                    Answer answer = router.read(shard, source -> ask(source, query, start, cut, goingOn));
+                    return ordered ? answer : inShard(shard, answer);
                 });
-        return merge(results, query.limit());
+        Hits rest = query.merged(answers.stream().map(answer -> answer.rest(query)).toList());
+        return query.isGrouped()
+                ? new Page(List.of(), rest.next(), rest)
+                : merge(answers.stream().map(Answer::result).toList(), query.limit(), rest);
     }
 
-    private static Result inShard(int shard, Result result) {
-        return new Result(
-                result.hits.stream()
-                        .map(hit -> new Hit(hit.row, marked(shard, hit.position)))
-                        .toList(),
-                result.next == null ? null : marked(shard, result.next),
-                result.count,
-                result.examined,
-                result.index);
+    static Answer ask(Source source, Query query, byte @Nullable [] after, Cut cut, Runnable goingOn) throws IOException {
+        if (source instanceof LocalSource here) {
+            return here.inquire(query, after, cut, goingOn);
+        }
+        Source.Inquiry inquiry = Source.Inquiry.of(query);
+        try {
+            return source.inquire(inquiry, after, cut);
+        } catch (NotServedException e) {
+            if (query.isGrouped()) {
+                throw e;
+            }
+            // The member may be of a release that finds entries, but knows neither gaps nor groups.
+            return new Answer(source.search(inquiry.question(), after, cut), List.of(), List.of());
+        }
+    }
+
+    private static Answer inShard(int shard, Answer answer) {
+        Result result = answer.result;
+        List<Hit> hits = result.hits.stream()
+                .map(hit -> new Hit(hit.row, marked(shard, hit.position)))
+                .toList();
+        byte[] next = result.next == null ? null : marked(shard, result.next);
+        return new Answer(new Result(hits, next, result.count, result.examined, result.index), answer.gaps, answer.groups);
     }
 
     static byte[] marked(int mark, byte[] position) {
@@ -85,7 +159,7 @@ public final class Searches {
     }
 
     /** The page ends where the first shard has stopped, because that shard may have entries directly behind it. */
-    private static Result merge(List<Result> results, int limit) {
+    private static Page merge(List<Result> results, int limit, Hits rest) {
         byte[] end = results.stream()
                 .map(Result::next)
                 .filter(Objects::nonNull)
@@ -96,12 +170,9 @@ public final class Searches {
                 .filter(hit -> end == null || Arrays.compareUnsigned(hit.position, end) <= 0)
                 .sorted(Comparator.comparing(Hit::position, Arrays::compareUnsigned))
                 .toList();
-        String index = results.get(0).index;
-        return new Result(
+        return new Page(
                 hits.subList(0, Math.min(limit, hits.size())),
                 hits.size() > limit ? hits.get(limit - 1).position : end,
-                results.stream().mapToLong(Result::count).sum(),
-                results.stream().mapToLong(Result::examined).sum(),
-                results.stream().allMatch(result -> Objects.equals(result.index, index)) ? index : null);
+                rest);
     }
 }

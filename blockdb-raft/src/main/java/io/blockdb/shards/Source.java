@@ -59,6 +59,20 @@ interface Source {
         }
     }
 
+    /** A {@link Query} with what it shows, or with its groups. */
+    record Inquiry(Question question, String fields, String groupBy, String sum, String min, String max, boolean indexed) {
+        static Inquiry of(Query query) {
+            return new Inquiry(
+                    new Question(query.table(), query.where(), query.order(), query.limit(), query.scanMax(), query.isCounting()),
+                    query.fields(), query.groupBy(), query.sum(), query.min(), query.max(), query.mayUseIndex());
+        }
+
+        Query query() {
+            Query query = question.query().fields(fields).groupBy(groupBy).sum(sum).min(min).max(max);
+            return indexed ? query : query.withoutIndex();
+        }
+    }
+
     /**
      * The newest block, or the last one that is not later than a time.
      *
@@ -85,7 +99,10 @@ interface Source {
 
     Page list(Listing listing, int limit, @Nullable Cut cut) throws IOException;
 
+    /** As {@link #inquire}, between members of which one does not know that. */
     Searches.Result search(Question question, byte @Nullable [] after, Cut cut) throws IOException;
+
+    Searches.Answer inquire(Inquiry inquiry, byte @Nullable [] after, Cut cut) throws IOException;
 
     List<Reads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException;
 }

@@ -1,5 +1,9 @@
 package io.blockdb.shards;
 
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.raft.calls.Calls;
+import io.blockdb.db.Hits;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -49,6 +53,7 @@ final class ListingsTest extends WithThreeShards {
         for (Map.Entry<Cut, NavigableMap<String, Integer>> cut : cuts.entrySet()) {
             checkScans(cut.getKey(), cut.getValue());
             checkSearches(cut.getKey(), cut.getValue(), indexed);
+checkGroups(cut.getKey(), cut.getValue());
         }
     }
 
@@ -91,7 +96,7 @@ final class ListingsTest extends WithThreeShards {
                 .filter(entry -> entry.getValue() >= 3)
                 .toList();
         Query query = Query.of(TABLE).where("n >= 3").limit(1 + random.nextInt(7));
-        Searches.Result counted = shards.reads.search(query.counting(), cut, () -> {});
+        Hits counted = shards.reads.search(query.counting(), cut, () -> {}).rest();
         assertEquals(expected.size(), counted.count(), which);
         assertEquals(indexed ? "by-n" : null, counted.index(), which);
         assertEquals(
@@ -102,11 +107,42 @@ final class ListingsTest extends WithThreeShards {
                 expected.stream().sorted(Map.Entry.comparingByValue()).toList(), pages(query.order("n"), cut), which);
     }
 
+    private void checkGroups(Cut cut, Map<String, Integer> content) throws IOException {
+        Query query = Query.of(TABLE).where("n >= 3").groupBy("n").sum("n, m").limit(1 + random.nextInt(4));
+        Map<Integer, Integer> expected = new TreeMap<>();
+        content.values().stream().filter(n -> n >= 3).forEach(n -> expected.merge(n, n, Integer::sum));
+        List<String> found = new ArrayList<>();
+        byte[] after = null;
+        do {
+            Searches.Page page = shards.reads.search(query.after(after), cut, () -> {});
+            page.rest().groups().forEach(group -> found.add(group.values().get("n") + "=" + group.values().get("sum(n)")));
+            Hits.Gap gap = page.rest().gaps().get(0);
+            assertEquals(List.of("m", page.rest().count(), true), List.of(gap.field(), gap.missing(), gap.unknown()), which);
+            after = page.next();
+        } while (after != null);
+        assertEquals(expected.entrySet().toString(), found.toString(), which);
+    }
+
+    @Test
+    void aMemberThatKnowsNoGroupsStillFindsEntries() throws IOException {
+        Searches.Result result = new Searches.Result(List.of(), null, 7, 9, null);
+        Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> {
+            if (!method.getName().equals("search")) {
+                throw new NotServedException("the member does not serve " + method.getName());
+            }
+            return result;
+        });
+        Query query = Query.of(TABLE).where("n >= 3").counting();
+        Cut cut = shards.reads.cut();
+        assertEquals(result, Searches.ask(older, query, null, cut, () -> {}).result());
+        assertThrows(NotServedException.class, () -> Searches.ask(older, query.sum("n"), null, cut, () -> {}));
+    }
+
     private List<Map.Entry<String, Integer>> pages(Query query, Cut cut) throws IOException {
         List<Map.Entry<String, Integer>> found = new ArrayList<>();
         byte[] after = null;
         do {
-            Searches.Result page = shards.reads.search(query.after(after), cut, () -> {});
+            Searches.Page page = shards.reads.search(query.after(after), cut, () -> {});
             assertTrue(page.hits().size() <= query.limit(), which);
             for (Searches.Hit hit : page.hits()) {
                 found.add(entry(hit.row()));

@@ -1,8 +1,8 @@
 package io.blockdb.server;
 
+import io.blockdb.base.Spelling;
 import io.blockdb.io.UserPath;
 import io.blockdb.server.config.Flag;
-import io.blockdb.server.config.Spelling;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;

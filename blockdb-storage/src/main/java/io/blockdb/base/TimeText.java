@@ -13,7 +13,7 @@ public final class TimeText {
     private TimeText() {}
 
     /**
-     * The microseconds of a time such as {@code 2026-12-31T23:59:59Z} or {@code 2026-12-31T23:59:59.5+01:00}.
+     * The microseconds of a time such as {@code 2026-06-30T23:59:59Z} or {@code 2026-06-30T23:59:59.5+01:00}.
      *
      * @throws IllegalArgumentException if the text is not a date and a time with its zone
      */
@@ -23,11 +23,11 @@ public final class TimeText {
             return Math.addExact(Math.multiplyExact(time.toEpochSecond(), MICROS), time.getNano() / 1000);
         } catch (DateTimeException | ArithmeticException e) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is not a time: write it like 2026-12-31T23:59:59Z or 2026-12-31T23:59:59+01:00", e);
+                    "'" + text + "' is not a time: write it like 2026-06-30T23:59:59Z or 2026-06-30T23:59:59+01:00", e);
         }
     }
 
-    /** A time in UTC, such as {@code 2026-12-31T23:59:59Z}. */
+    /** A time in UTC, such as {@code 2026-06-30T23:59:59Z}. */
     public static String of(long micros) {
         int nanos = (int) Math.floorMod(micros, MICROS) * 1000;
         return DateTimeFormatter.ISO_INSTANT.format(

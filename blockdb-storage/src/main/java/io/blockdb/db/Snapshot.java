@@ -1,5 +1,10 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
+import java.util.Arrays;
+import java.util.TreeMap;
+import java.util.NavigableMap;
+import java.util.Map;
 import io.blockdb.base.TableName;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.Search;
@@ -102,7 +107,20 @@ public final class Snapshot {
      * @param goingOn called regularly; an exception that it throws ends the search
      */
     public Hits search(Query query, Runnable goingOn) throws IOException {
-        return new Search(view, indexes, query.criteria(), goingOn).run();
+        return search(query, goingOn, Map.of());
+    }
+
+    /**
+     * As {@link #search(Query, Runnable)}, for a query that lists no entries.
+     *
+     * @param replaced keys that count as they are in other snapshots
+     * @hidden
+     */
+    @Internal
+    public Hits search(Query query, Runnable goingOn, Map<byte[], Snapshot> replaced) throws IOException {
+        NavigableMap<byte[], View> views = new TreeMap<>(Arrays::compareUnsigned);
+        replaced.forEach((key, other) -> views.put(key, other.view));
+        return new Search(view, indexes, query.criteria(), goingOn, views).run();
     }
 
     /**

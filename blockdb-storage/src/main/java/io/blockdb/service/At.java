@@ -1,5 +1,8 @@
 package io.blockdb.service;
 
+import java.time.ZoneOffset;
+import java.time.LocalDate;
+import io.blockdb.base.TimeText;
 import io.blockdb.base.TableName;
 import java.util.List;
 import java.util.function.IntConsumer;
@@ -46,6 +49,23 @@ public record At(
     /** The moment after the last blocks that are not later than a time. */
     public At time(long time) {
         return new At(consistency, maxLagMillis, null, time, keys, values);
+    }
+
+    /**
+     * The moment of a time, or of the end of a date in UTC. That of today is the present.
+     *
+     * @throws IllegalArgumentException if the text is neither
+     */
+    public At time(String text, LocalDate today) {
+        try {
+            if (text.length() != "2026-06-30".length()) {
+                return time(TimeText.parse(text));
+            }
+            return text.equals(today.toString()) ? this : time(TimeText.parse(text + "T23:59:59.999999Z"));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "'" + text + "' is not a time: write it like 2026-06-30 or 2026-06-30T23:59:59Z", e);
+        }
     }
 
     /** A moment that is valid only for one key. With shards, only the shard of that key is asked. */

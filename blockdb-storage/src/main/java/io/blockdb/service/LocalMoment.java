@@ -93,10 +93,7 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
                         hit.position(),
                         () -> entry(replica, db, snapshot.read(query.table(), hit), detail)))
                 .toList();
-        byte[] next = found.complete() || hits.isEmpty()
-                ? null
-                : hits.get(hits.size() - 1).position();
-        return new Matches(hits, next, found.count(), found.examined(), found.index());
+        return new Matches(hits, found.next(), found);
     }
 
     @Override

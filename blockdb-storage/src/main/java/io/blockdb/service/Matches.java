@@ -1,5 +1,6 @@
 package io.blockdb.service;
 
+import io.blockdb.db.Hits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -11,13 +12,20 @@ import org.jspecify.annotations.Nullable;
  * @param count the number of all entries, if they were only counted
  * @param examined how many entries were read
  * @param index the name of the index that was used, or null
+ * @param gaps the fields that could not be read in some entries
+ * @param groups the groups in place of the entries, if the query has groups
  */
 public record Matches(
         List<Hit> hits,
         byte @Nullable [] next,
         long count,
         long examined,
-        @Nullable String index) {
+        @Nullable String index, List<Hits.Gap> gaps, List<Hits.Group> groups) {
+    /** A page of entries, with everything else that an answer of the engine has. */
+    public Matches(List<Hit> hits, byte @Nullable [] next, Hits rest) {
+        this(hits, next, rest.count(), rest.examined(), rest.index(), rest.gaps(), rest.groups());
+    }
+
     /**
      * An entry that was found.
      *

@@ -217,7 +217,7 @@ class SearchCostTest {
     @Test
     void longQueriesAreRefused() {
         assertEquals(
-                "expected at most 2048 names of fields, found more at character 4097",
+                "expected at most 2048 names of fields and values of lists, found more at character 4097",
                 assertThrows(IllegalArgumentException.class, () -> ALL.order("a,".repeat(30_000) + "a"))
                         .getMessage());
         assertThrows(IllegalArgumentException.class, () -> ALL.where("a.".repeat(30_000) + "a = 1"));

@@ -1,5 +1,10 @@
 package io.blockdb.cli.entries;
 
+import java.math.BigDecimal;
+import java.util.Map;
+import java.util.ArrayList;
+import io.blockdb.cli.output.Column;
+import io.blockdb.db.Hits;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.frame.AtOption;
@@ -25,12 +30,13 @@ import picocli.CommandLine.Parameters;
 /** {@code find}: searches the JSON values of a table by their fields. */
 @Command(
         name = "find",
-        description = "Find entries by the fields of their JSON values.",
+        description = "Find entries by the fields of their JSON values, or add them up.",
         footer = {
             "",
-            "Conditions compare a field with =, <, <=, > or >=, or by 'starts with', and are joined by 'and'.",
-            "Texts are in quotes. A field in an object is written customer.id. An array is found if one of its",
-            "elements is. total:number reads texts as numbers, date:time reads them as times.",
+            "Conditions compare a field with =, !=, <, <=, >, >=, 'in (1, 2)', 'contains' or 'starts with'. They are",
+"joined by 'and', 'or', 'not' and parentheses. Texts are in quotes. A field in an object is written",
+"customer.id. An array is found if one of its elements is. total:number reads texts as numbers, and",
+"date:time reads them as times. A warning counts the entries whose field is missing or of another type.",
             "",
             "On a terminal at most 1,000 rows are shown, unless --limit says otherwise. 'receipt --sequence N'",
             "proves an entry that was found. It does not prove that nothing else fits.",
@@ -38,7 +44,8 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli find invoices --where 'customer.id = 17 and total >= 1000'",
             "  blockdb-cli find invoices --where 'city = \"Basel\"' --order date:desc --limit 20",
-            "  blockdb-cli find invoices --where 'paid = false' --count --at 2026-06-30T23:59:59Z"
+            "  blockdb-cli find invoices --where 'paid = false' --count --at 2026-06-30",
+"  blockdb-cli find invoices --sum total --group-by date:month"
         })
 public final class FindCommand extends BaseCommand {
     private static final long TERMINAL_LIMIT = 1000;
@@ -59,7 +66,25 @@ public final class FindCommand extends BaseCommand {
             description = "Sort by these fields, such as 'date:desc, total'. Entries without them are left out.")
     private String order = "";
 
-    @Option(names = "--limit", paramLabel = "N", description = "Print at most N rows; 0: all.")
+    @Option(names = "--fields", paramLabel = "FIELDS", description = "Print these fields in place of the value, such as 'date, total'.")
+private String fields = "";
+
+@Option(names = "--group-by", paramLabel = "FIELDS", description = "Print a row for each value of these fields, or of date:day, date:month or date:year.")
+private String groupBy = "";
+
+@Option(names = "--sum", paramLabel = "FIELDS", description = "Print the exact sums of these fields.")
+private String sum = "";
+
+@Option(names = "--min", paramLabel = "FIELDS", description = "Print the smallest values of these fields.")
+private String min = "";
+
+@Option(names = "--max", paramLabel = "FIELDS", description = "Print the greatest values of these fields.")
+private String max = "";
+
+@Option(names = "--no-index", description = "Read the whole table, so that the warnings count all entries.")
+private boolean noIndex;
+
+@Option(names = "--limit", paramLabel = "N", description = "Print at most N rows; 0: all.")
     private @Nullable Long limit;
 
     @Option(names = "--keys-only", description = "Leave the values out.")
@@ -72,7 +97,7 @@ public final class FindCommand extends BaseCommand {
             names = "--at",
             paramLabel = "HEIGHT",
             converter = AtOption.Text.class,
-            description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
+            description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
     @Option(
@@ -89,7 +114,7 @@ public final class FindCommand extends BaseCommand {
     /** {@code --count} prints a plain number, which scripts can use directly. */
     @Override
     protected OutputFormat usualFormat() {
-        return count ? OutputFormat.TABLE : super.usualFormat();
+        return count && (groupBy + sum + min + max).isBlank() ? OutputFormat.TABLE : super.usualFormat();
     }
 
     @Override
@@ -102,29 +127,74 @@ public final class FindCommand extends BaseCommand {
         if (scanLimit != null && scanLimit < 1) {
             throw new UsageException("--scan-limit must be at least 1");
         }
-        if (count && (limit != null || keysOnly || !order.isEmpty())) {
-            throw new UsageException("--count counts every entry: it takes no --limit, --order or --keys-only");
+        Query asked = Query.of(name).where(where).order(order).fields(fields).groupBy(groupBy).sum(sum).min(min).max(max)
+                .scanMax(scanLimit == null ? Query.SCAN_MAX : scanLimit);
+        Query query = noIndex ? asked.withoutIndex() : asked;
+        if (query.isGrouped() && (keysOnly || !order.isEmpty())) {
+            throw new UsageException("groups come in the order of their values: they take no --order or --keys-only");
         }
-        Query query = Query.of(name).where(where).order(order).scanMax(scanLimit == null ? Query.SCAN_MAX : scanLimit);
-        if (count) {
-            return count(query, format);
+        if (!fields.isBlank() && (keysOnly || count)) {
+            throw new UsageException("--fields chooses what is printed: it takes no --keys-only or --count");
+        }
+        if (count && !query.isGrouped()) {
+            if (limit != null || keysOnly || !order.isEmpty()) {
+                throw new UsageException("--count counts every entry: it takes no --limit, --order or --keys-only");
+            }
+            return database().reading(db -> count(db, query.counting(), format));
         }
         long usual = session().streams().outIsTerminal() ? TERMINAL_LIMIT : 0;
-        long asked = limit == null ? usual : limit;
-        long most = asked == 0 ? Long.MAX_VALUE : asked;
+        long wanted = limit == null ? usual : limit;
+long most = wanted == 0 ? Long.MAX_VALUE : wanted;
         return database().reading(db -> print(db, query, format, most));
     }
 
-    private int count(Query query, OutputFormat format) throws IOException {
-        Matches counted = database().reading(db -> {
-            Matches found = AtOption.of(db, at)
-                    .find(query.counting(), Detail.KEY, session().cancellation()::check);
-            noteIfNone(db, query, found.count());
-            return found;
-        });
+    private int count(Database db, Query query, OutputFormat format) throws IOException {
+        Moment moment = AtOption.of(db, at);
+        Matches counted = moment.find(query, Detail.KEY, session().cancellation()::check);
+        noteIfNone(db, query, counted.count());
         ScanCommand.printCount(out(), session(), format, query.table(), counted.count());
-        noteHow(counted.index(), counted.examined());
+        GapWarnings gaps = new GapWarnings(query);
+        gaps.add(counted);
+        noteHow(moment, gaps, counted.index(), counted.examined());
         return ExitCode.DONE;
+    }
+
+    private List<Column> columns(Query query) {
+        if (query.columns().isEmpty()) {
+            return keysOnly ? ScanCommand.KEYS : ScanCommand.COLUMNS;
+        }
+        List<Column> columns = new ArrayList<>();
+        int named = Query.of(query.table()).fields(fields).groupBy(groupBy).columns().size();
+        for (String field : query.columns()) {
+            // In quotes it is the same field, and differs from the columns that every answer has.
+            String name = List.of("key", "encoding", "count").contains(field) ? '"' + field + '"' : field;
+            columns.add(columns.size() < named ? Column.text(name, name) : Column.number(name, name));
+        }
+        if (query.isGrouped()) {
+            columns.add(Column.number("count", "count"));
+        } else {
+            columns.add(0, Column.bytes("key", "KEY"));
+        }
+        return columns;
+    }
+
+    /** The cells of a row. Numbers have all their digits and no exponent. */
+    private static List<@Nullable Object> cells(Map<String, @Nullable Object> values) {
+        List<@Nullable Object> cells = new ArrayList<>();
+        values.forEach((name, value) -> cells.add(value instanceof BigDecimal number ? new Hits.Json(number.toPlainString()) : value));
+        return cells;
+    }
+
+    private void row(Rows rows, Query query, Matches.Hit hit, OutputFormat format) throws IOException {
+        if (keysOnly) {
+            rows.add(hit.key(), query.table().toString(), hit.sequence());
+        } else if (query.columns().isEmpty()) {
+            ScanCommand.row(rows, query.table(), hit.entry().run().revision(), format);
+        } else {
+            List<@Nullable Object> cells = cells(query.select(hit.entry().run().revision().value()));
+            cells.add(0, hit.key());
+            rows.add(cells.toArray());
+        }
     }
 
     private int print(Database db, Query query, OutputFormat format, long most) throws IOException {
@@ -135,28 +205,29 @@ public final class FindCommand extends BaseCommand {
         long examined = 0;
         boolean more = false;
         Matches found;
-        try (Rows rows = Rows.of(format, session(), keysOnly ? ScanCommand.KEYS : ScanCommand.COLUMNS)) {
+GapWarnings gaps = new GapWarnings(query);
+try (Rows rows = Rows.of(format, session(), columns(query))) {
             do {
                 found = moment.find(
                         page, keysOnly ? Detail.KEY : Detail.VALUE, session().cancellation()::check);
                 examined += found.examined();
-                for (Matches.Hit hit : found.hits()) {
-                    more = written == most;
-                    if (more) {
-                        break;
-                    }
-                    if (keysOnly) {
-                        rows.add(hit.key(), query.table().toString(), hit.sequence());
+                gaps.add(found);
+                int size = query.isGrouped() ? found.groups().size() : found.hits().size();
+                more = size > most - written;
+                for (int i = 0; i < size && written < most; i++, written++) {
+                    if (query.isGrouped()) {
+                        List<@Nullable Object> cells = cells(found.groups().get(i).values());
+                        cells.add(found.groups().get(i).count());
+                        rows.add(cells.toArray());
                     } else {
-                        ScanCommand.row(rows, query.table(), hit.entry().run().revision(), format);
+                        row(rows, query, found.hits().get(i), format);
                     }
-                    written++;
                 }
                 page = page.after(found.next());
             } while (!more && found.next() != null);
         }
-        noteIfNone(db, query, written);
-        noteHow(found.index(), examined);
+        noteIfNone(db, query, query.isGrouped() ? found.count() : written);
+noteHow(moment, gaps, found.index(), examined);
         if (more && limit == null) {
             out().flush();
             messages().note("there are more rows; --limit 0 shows all of them");
@@ -164,12 +235,15 @@ public final class FindCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private void noteHow(@Nullable String index, long examined) throws IOException {
+    private void noteHow(Moment moment, GapWarnings gaps, @Nullable String index, long examined) throws IOException {
+        out().flush();
+        boolean checked = gaps.complete(moment, session().cancellation()::check);
+        gaps.print(messages());
         if (session().streams().errIsTerminal()) {
-            out().flush();
-            messages()
-                    .note((index == null ? "no index was used" : "index " + index + " was used") + ", and "
-                            + Counts.format(examined, "entry") + " read");
+            messages().note((index == null ? "no index was used" : "index " + index + " was used") + ", and " + Counts.format(examined, "entry") + " read");
+            if (index != null && !checked) {
+                messages().note("the index leads past entries whose field is missing or of another type; --no-index counts them");
+            }
         }
     }
 

@@ -86,7 +86,7 @@ public final class GetCommand extends BaseCommand {
             names = "--at",
             paramLabel = "HEIGHT",
             converter = AtOption.Text.class,
-            description = "As of the block of this height, or of a time such as 2026-06-30T23:59:59Z.")
+            description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
     @Option(names = "--raw", description = "Print only the bytes of the value, without a newline, like --output raw.")

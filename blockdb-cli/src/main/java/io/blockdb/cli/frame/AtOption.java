@@ -1,5 +1,7 @@
 package io.blockdb.cli.frame;
 
+import java.time.ZoneOffset;
+import java.time.LocalDate;
 import io.blockdb.base.TimeText;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.output.UsageException;
@@ -14,23 +16,29 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * The value of {@code --at}: the height of a block, a time, or a cut of shards.
+ * The value of {@code --at}: the height of a block, a time or date, or a cut of shards.
  *
  * @param moment the height, or microseconds since the Unix epoch
  * @param cut a cut of several shards. If it is not null, it replaces the height
  */
 public record AtOption(
         boolean isTime, long moment, @Nullable Cut cut) {
-    /** Reads the value. */
+    /** In place of a time: the date of today was given. */
+private static final long PRESENT = Long.MAX_VALUE;
+
+/** Reads the value. */
     public static final class Text implements ITypeConverter<AtOption> {
         @Override
         public AtOption convert(String text) {
             if (text.matches("[0-9]{1,16}(\\.[0-9]{1,16}){1,63}")) {
                 return new AtOption(false, 0, Cut.parse(text, text.split("\\.", -1).length));
             }
-            boolean isTime = text.indexOf('-', 1) > 0;
             try {
-                return new AtOption(isTime, isTime ? TimeText.parse(text) : Long.parseLong(text), null);
+                if (text.indexOf('-', 1) < 0) {
+                    return new AtOption(false, Long.parseLong(text), null);
+                }
+                Long time = At.NOW.time(text, LocalDate.now(ZoneOffset.UTC)).micros();
+                return new AtOption(true, time == null ? PRESENT : time, null);
             } catch (NumberFormatException e) {
                 throw new TypeConversionException(
                         "'" + text + "' is neither the height of a block nor a time such as 2026-06-30T23:59:59Z");
@@ -46,7 +54,7 @@ public record AtOption(
      * @throws UsageException if there is no such block, or the time is before the first one or in the future
      */
     public static Moment of(Database db, @Nullable AtOption at) throws IOException {
-        if (at == null) {
+        if (at == null || (at.isTime && at.moment == PRESENT)) {
             return db.now();
         }
         if (at.cut != null && !db.spansShards()) {

@@ -41,7 +41,7 @@ final class CsvRows implements Rows {
                 append(line, text ? "text" : "base64");
             }
         }
-        out.line(line.toString());
+        out.line(line.substring(1));
     }
 
     @Override
@@ -61,13 +61,12 @@ final class CsvRows implements Rows {
                 append(line, "encoding");
             }
         }
-        out.line(line.toString());
+        out.line(line.substring(1));
     }
 
-    private static void append(StringBuilder line, String field) {
-        if (line.length() > 0) {
-            line.append(',');
-        }
+    /** Appends a comma and a field. */
+private static void append(StringBuilder line, String field) {
+line.append(',');
         if (field.chars().anyMatch(c -> c == ',' || c == '"' || c == '\n' || c == '\r')) {
             line.append('"').append(field.replace("\"", "\"\"")).append('"');
         } else {

@@ -1,5 +1,6 @@
 package io.blockdb.cli.output;
 
+import io.blockdb.db.Hits;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.StreamWriteFeature;
@@ -78,7 +79,9 @@ final class JsonRows implements Rows {
                             : Base64.getEncoder().encodeToString(bytes));
         } else if (cell instanceof Long number) {
             generator.writeNumber(number);
-        } else if (cell instanceof Boolean flag) {
+        } else if (cell instanceof Hits.Json raw) {
+generator.writeRawValue(raw.text());
+} else if (cell instanceof Boolean flag) {
             generator.writeBoolean(flag);
         } else if (cell instanceof Map<?, ?> fields) {
             generator.writeStartObject();

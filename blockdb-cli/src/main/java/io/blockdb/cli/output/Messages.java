@@ -35,6 +35,11 @@ public final class Messages {
         line(style.bad("Error:") + " " + Text.printable(message));
     }
 
+    /** Prints why a result may not be what the user expects. */
+    public void warning(String message) {
+        line("Warning: " + Text.printable(message));
+    }
+
     /** Prints something that the user should know, although nothing went wrong. */
     public void note(String message) {
         line("Note: " + Text.printable(message));

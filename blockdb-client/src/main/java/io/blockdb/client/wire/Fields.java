@@ -1,5 +1,6 @@
 package io.blockdb.client.wire;
 
+import java.math.BigDecimal;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
@@ -36,6 +37,13 @@ public final class Fields {
                 copy.put((String) name, value instanceof Map<?, ?> nested ? new Fields(nested).asMap() : value);
             }
         });
+        return Collections.unmodifiableMap(copy);
+    }
+
+    /** The fields in their order, with nulls. Every number is a {@code BigDecimal}. */
+    Map<String, @Nullable Object> exact() {
+        Map<String, @Nullable Object> copy = new LinkedHashMap<>();
+        values.forEach((name, value) -> copy.put((String) name, value instanceof Long whole ? BigDecimal.valueOf(whole) : value));
         return Collections.unmodifiableMap(copy);
     }
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes JSON objects. An object is a map and an array a list. The other values are {@code String},
- * {@code Long}, {@code Double}, {@code Boolean} and null.
+ * {@code Long}, {@code BigDecimal}, {@code Boolean} and null.
  */
 public final class JsonTree {
     /** Whoever receives a text limits its length, so that only its depth must be limited here. */
@@ -94,8 +94,8 @@ public final class JsonTree {
                 yield Collections.unmodifiableList(list);
             }
             case VALUE_STRING -> parser.getText();
-            case VALUE_NUMBER_INT -> parser.getLongValue();
-            case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
+            case VALUE_NUMBER_INT -> parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER ? parser.getDecimalValue() : (Object) parser.getLongValue();
+            case VALUE_NUMBER_FLOAT -> parser.getDecimalValue();
             case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
             case VALUE_NULL -> null;
             default -> throw new IOException("unexpected end");

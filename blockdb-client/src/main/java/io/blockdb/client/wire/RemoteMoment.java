@@ -1,5 +1,6 @@
 package io.blockdb.client.wire;
 
+import io.blockdb.db.Hits;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
@@ -189,15 +190,13 @@ final class RemoteMoment implements Moment {
         return count;
     }
 
-    /** A position is the number of entries to leave out, a space, and the cursor of their page. */
+    /** A position is the number of entries or groups to leave out, a space, and the cursor of their page. */
     @Override
     public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
         goingOn.run();
-        Long scanMax = query.scanMax() == Query.SCAN_MAX ? null : query.scanMax();
-        Selection listing = Selection.find(query.table(), query.where(), query.order(), scanMax);
-        if (query.isCounting()) {
-            Selection.Page counted = ask(listing.count(at(query.table()), null));
-            return new Matches(List.of(), null, counted.count(), counted.examined(), counted.index());
+        Selection listing = Selection.find(query);
+        if (query.isCounting() && !query.isGrouped()) {
+            return matches(ask(listing.count(at(query.table()), null)), List.of(), List.of());
         }
         byte[] after = query.after();
         String[] position = (after == null ? "0 " : new String(after, StandardCharsets.UTF_8)).split(" ", 2);
@@ -212,8 +211,17 @@ final class RemoteMoment implements Moment {
             Revision revision = entry.revision();
             hits.add(new Matches.Hit(revision.key(), revision.sequence(), position(i + 1, cursor), () -> entry));
         }
+        List<Hits.Group> groups = new ArrayList<>();
+        for (int i = seen; i < page.groups().size(); i++) {
+            Hits.Group group = page.groups().get(i);
+            groups.add(new Hits.Group(group.count(), group.values(), position(i + 1, cursor)));
+        }
+        return matches(page, hits, groups);
+    }
+
+    private static Matches matches(Selection.Page page, List<Matches.Hit> hits, List<Hits.Group> groups) {
         String next = page.cursor();
-        return new Matches(hits, next == null ? null : position(0, next), hits.size(), page.examined(), page.index());
+        return new Matches(hits, next == null ? null : position(0, next), hits.isEmpty() ? page.count() : hits.size(), page.examined(), page.index(), page.gaps(), groups);
     }
 
     private static byte[] position(int seen, String cursor) {

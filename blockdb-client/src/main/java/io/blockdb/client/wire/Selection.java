@@ -1,5 +1,9 @@
 package io.blockdb.client.wire;
 
+import java.util.HashMap;
+import java.util.Map;
+import io.blockdb.db.Query;
+import io.blockdb.db.Hits;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.proof.MalformedException;
@@ -30,6 +34,8 @@ public final class Selection {
      * @param count the number of entries, if they were only counted
      * @param examined how many entries a search has read
      * @param index the index that a search has used, or null
+     * @param gaps the fields that a search could not read
+     * @param groups the groups of a search. Only the cursor continues them, so their positions are empty
      */
     public record Page(
             List<Entry> entries,
@@ -37,15 +43,20 @@ public final class Selection {
             @Nullable Cut cut,
             long count,
             long examined,
-            @Nullable String index) {
-        static Page of(Fields page, List<Entry> entries) throws IOException {
+            @Nullable String index, List<Hits.Gap> gaps, List<Hits.Group> groups) {
+        static Page of(Fields page, List<Entry> entries) throws IOException, MalformedException {
+            return of(page, entries, page.number("count", 0));
+        }
+
+        private static Page of(Fields page, List<Entry> entries, long count) throws IOException, MalformedException {
             return new Page(
-                    entries,
-                    page.textOrNull("cursor"),
-                    EntryCalls.cut(page),
-                    0,
-                    page.number("examined", 0),
-                    page.textOrNull("index"));
+                    entries, page.textOrNull("cursor"), EntryCalls.cut(page), count, page.number("examined", 0), page.textOrNull("index"),
+                    page.objectsIfAny("gaps", Page::gap),
+                    page.objectsIfAny("groups", each -> new Hits.Group(each.count("count"), each.object("values").exact(), new byte[0])));
+        }
+
+        private static Hits.Gap gap(Fields gap) throws IOException {
+            return new Hits.Gap(gap.text("field"), gap.count("missing"), gap.count("unreadable"), gap.textOrNull("key"), gap.textOrNull("value"), gap.truth("unknown"), gap.textOrNull("nearest"));
         }
     }
 
@@ -69,14 +80,29 @@ public final class Selection {
                         .with("reverse", reverse));
     }
 
-    /** The entries whose values fit. The server has defaults for what is empty or null. */
-    public static Selection find(TableName table, String where, String order, @Nullable Long scanLimit) {
-        return new Selection(
-                table,
-                begin("/api/v1/find", table)
-                        .with("where", where.isEmpty() ? null : where)
-                        .with("order", order.isEmpty() ? null : order)
-                        .with("scan_limit", scanLimit));
+    /**
+     * The entries whose values fit, or their groups. The server has defaults for what is empty.
+     *
+     * @param parameters those of the route that describe a search, by their names
+     */
+    public static Selection find(TableName table, Map<String, ?> parameters) {
+        Request request = begin("/api/v1/find", table);
+        for (String name : List.of("where", "order", "fields", "group_by", "sum", "min", "max", "scan_limit", "no_index")) {
+            Object value = parameters.get(name);
+            request = request.with(name, "".equals(value) ? null : value);
+        }
+        return new Selection(table, request);
+    }
+
+    /** As {@link #find(TableName, Map)}. The caller takes the chosen fields from the values. */
+    static Selection find(Query query) {
+        Map<String, Object> parameters = new HashMap<>(Map.of(
+                "where", query.where(), "order", query.order(), "fields", query.isCounting() ? query.fields() : "",
+                "group_by", query.groupBy(), "sum", query.sum(), "min", query.min(), "max", query.max(), "no_index", !query.mayUseIndex()));
+        if (query.scanMax() != Query.SCAN_MAX) {
+            parameters.put("scan_limit", query.scanMax());
+        }
+        return find(query.table(), parameters);
     }
 
     /** Asks for a page of a length, or with null for one of the server's usual length. */
@@ -92,13 +118,7 @@ public final class Selection {
     public Call<Page> count(@Nullable Object at, @Nullable String cursor) {
         return request(at, cursor)
                 .with("count", true)
-                .reading(page -> new Page(
-                        List.of(),
-                        page.textOrNull("cursor"),
-                        EntryCalls.cut(page),
-                        page.count("count"),
-                        page.number("examined", 0),
-                        page.textOrNull("index")));
+                .reading(page -> Page.of(page, List.of(), page.count("count")));
     }
 
     private Request request(@Nullable Object at, @Nullable String cursor) {

@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.base.Spelling;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.base.Spelling;
 import io.blockdb.io.UserPath;
 import java.io.IOException;
 import java.nio.file.Files;

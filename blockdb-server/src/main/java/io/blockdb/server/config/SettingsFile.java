@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.base.Spelling;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;

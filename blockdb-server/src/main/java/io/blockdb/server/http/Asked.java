@@ -79,7 +79,7 @@ public final class Asked {
             return TimeText.parse(text);
         } catch (IllegalArgumentException e) {
             throw Problem.invalid(name + ": '" + Shown.text(text)
-                    + "' is not a time: write it like 2026-12-31T23:59:59Z, and a + as %2B");
+                    + "' is not a time: write it like 2026-06-30T23:59:59Z, and a + as %2B");
         }
     }
 

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>History: version 1, BlockDB 0.1. Which values are equal is a rule of the ledger, and must never change.
+ * So a time claims something only if it has a zone.
  *
  * <p>Threading: one thread at a time.
  */
@@ -37,7 +38,7 @@ public final class Claims {
 
     public Claims(List<SortField> fields) {
         fields.forEach(field -> values.add(new TreeSet<>(Arrays::compareUnsigned)));
-        this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, done -> {});
+        this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, done -> {}, false);
     }
 
     private void take(int field, byte[] value) {

@@ -4,12 +4,31 @@ import io.blockdb.base.TableName;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A {@code Query} with its conditions and its order parsed. */
+/**
+ * A {@code Query} with its conditions, its order and its outputs parsed.
+ *
+ * @param isCounting whether every entry is visited and none is listed, as for groups
+ * @param after where a list of entries continues
+ * @param afterGroup where a list of groups continues
+ */
 public record Criteria(
         TableName table,
-        List<FieldRange> ranges,
+        Where where,
         List<SortField> sortFields,
+        Outputs outputs,
         int limit,
         long scanMax,
         boolean isCounting,
-        byte @Nullable [] after) {}
+        boolean mayUseIndex,
+        byte @Nullable [] after,
+        byte @Nullable [] afterGroup) {
+    /** The conditions that an index can serve. */
+    public List<FieldRange> ranges() {
+        return where.ranges();
+    }
+
+    /** Whether the search needs more of a value than its ranges and its order. */
+    public boolean needsValues() {
+        return !where.rest().isEmpty() || !outputs.columns().isEmpty();
+    }
+}

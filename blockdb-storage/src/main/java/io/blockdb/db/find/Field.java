@@ -19,7 +19,7 @@ record Field(List<String> path, As as) {
         VALUE(""),
         /** Numbers, and texts that are numbers. */
         NUMBER(":number"),
-        /** Texts that are times, such as 2026-12-31T23:59:59Z. */
+        /** Texts that are dates or times, such as 2026-06-30 or 2026-06-30T23:59:59Z. */
         TIME(":time");
 
         private final String suffix;

@@ -16,73 +16,69 @@ import org.jspecify.annotations.Nullable;
  * @param from the first value, encoded by {@link Ordered}
  * @param to the first value behind the range; null for none
  */
-public record FieldRange(Field field, byte[] from, byte @Nullable [] to) {
+record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Where.Test {
     private static final byte[] FIRST = {};
 
     /** Ten times the longest number in a value. Parsing takes quadratic time. */
     private static final int NUMBER_LENGTH_MAX = 10_000;
-
-    /**
-     * Reads conditions such as {@code customer.id = 17 and total >= 1000}.
-     *
-     * @return one range for each field
-     * @throws IllegalArgumentException if the text cannot be read
-     */
-    public static List<FieldRange> parse(String conditions) {
-        Map<Field, FieldRange> ranges = new LinkedHashMap<>();
-        Words in = new Words(conditions);
-        do {
-            FieldRange range = condition(in);
-            ranges.merge(range.field, range, FieldRange::and);
-        } while (in.take("and"));
-        in.expectEnd("'and' or the end");
-        return List.copyOf(new ArrayList<>(ranges.values()));
-    }
 
     /** Every value of a field. */
     static FieldRange all(Field field) {
         return new FieldRange(field, FIRST, null);
     }
 
-    private static FieldRange condition(Words in) {
-        Field field = in.field();
+    /** Reads what follows the field in a comparison, such as {@code >= 1000}. */
+    static FieldRange read(Field field, Words in) {
         if (in.take("starts with")) {
-            if (field.as() != Field.As.VALUE || !in.isQuoted()) {
-                throw in.expected("a text in quotes, and a field without a type,");
-            }
-            byte[] prefix = Ordered.textPrefix(in.quoted());
-            in.skipSpace();
+            byte[] prefix = Ordered.textPrefix(text(field, in));
             return new FieldRange(field, prefix, Ordered.behind(prefix));
         }
         boolean below = in.take("<");
         boolean above = !below && in.take(">");
         boolean equal = in.take("=");
         if (!below && !above && !equal) {
-            throw in.expected("=, <, <=, >, >= or 'starts with'");
+            throw in.expected("=, !=, <, <=, >, >=, 'in', 'contains' or 'starts with'");
         }
-        byte[] value = value(in, field);
-        byte[] type = {value[0]};
-        byte[] behind = Ordered.behind(value);
+        FieldRange value = equalTo(field, in);
+        byte[] type = {value.from[0]};
         if (above) {
-            return new FieldRange(field, equal || behind == null ? value : behind, Ordered.behind(type));
+            return new FieldRange(field, equal || value.to == null ? value.from : value.to, Ordered.behind(type));
         }
-        return new FieldRange(field, below ? type : value, equal ? behind : value);
+        return new FieldRange(field, below ? type : value.from, equal ? value.to : value.from);
     }
 
-    private static byte[] value(Words in, Field field) {
+    /** Reads the text that a field has at its beginning, or anywhere. */
+    static String text(Field field, Words in) {
+        if (field.as() != Field.As.VALUE || !in.isQuoted()) {
+            throw in.expected("a text in quotes, and a field without a type,");
+        }
+        String text = in.quoted();
+        in.skipSpace();
+        return text;
+    }
+
+    /** Reads a value. A date is equal to every time of its day. */
+    static FieldRange equalTo(Field field, Words in) {
         boolean isText = in.isQuoted();
         String word = isText ? in.quoted() : in.word();
         try {
             byte[] value = switch (field.as()) {
-                case TIME -> Ordered.time(TimeText.parse(word));
+                case TIME -> Ordered.time(Times.micros(word));
                 case NUMBER -> number(word);
                 case VALUE -> isText ? Ordered.text(word) : plain(word);
             };
             in.skipSpace();
-            return value;
+            boolean isDay = field.as() == Field.As.TIME && Times.isDate(word);
+            return new FieldRange(
+                    field, value, isDay ? Ordered.time(Times.micros(word) + Times.MICROS_OF_DAY) : Ordered.behind(value));
         } catch (NumberFormatException e) {
             in.back(isText ? "" : word);
             throw in.expected(field.as() == Field.As.NUMBER ? "a number" : "a number, true, false or a text in quotes");
+        } catch (IllegalArgumentException e) {
+            throw field.as() != Field.As.TIME
+                    ? e
+                    : new IllegalArgumentException(
+                            "'" + word + "' is not a time: write it like 2026-06-30 or 2026-06-30T23:59:59+02:00", e);
         }
     }
 
@@ -102,7 +98,23 @@ public record FieldRange(Field field, byte[] from, byte @Nullable [] to) {
         return Ordered.number(new BigDecimal(word));
     }
 
-    private FieldRange and(FieldRange other) {
+    /** The type of the values, as {@link Ordered} names it. */
+    int type() {
+        return from[0];
+    }
+
+    /** Whether a condition is a range of the same field and type. */
+    boolean isAlike(Where.Test test) {
+        return test instanceof FieldRange other && other.field.equals(field) && other.type() == type();
+    }
+
+    /** The smallest range that has both. */
+    FieldRange around(FieldRange other) {
+        byte[] end = to == null || (other.to != null && Arrays.compareUnsigned(other.to, to) < 0) ? to : other.to;
+        return new FieldRange(field, Arrays.compareUnsigned(from, other.from) < 0 ? from : other.from, end);
+    }
+
+    FieldRange and(FieldRange other) {
         byte[] end = to == null || (other.to != null && Arrays.compareUnsigned(other.to, to) < 0) ? other.to : to;
         return new FieldRange(field, Arrays.compareUnsigned(from, other.from) < 0 ? other.from : from, end);
     }
@@ -113,7 +125,7 @@ public record FieldRange(Field field, byte[] from, byte @Nullable [] to) {
     }
 
     /** Whether the range has one value, so that all entries found are equal in this field. */
-    public boolean isSingle() {
+    boolean isSingle() {
         byte[] behind = Ordered.behind(from);
         return to != null && behind != null && from.length > 1 && Arrays.equals(behind, to) && isWhole();
     }

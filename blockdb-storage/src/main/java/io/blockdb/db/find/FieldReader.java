@@ -1,5 +1,6 @@
 package io.blockdb.db.find;
 
+import java.util.Objects;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -44,7 +45,9 @@ final class FieldReader {
     private final Node root = new Node();
     private final Sink sink;
     private final IntConsumer work;
-    private int tokens;
+    private final boolean plainTimes;
+private int tokens;
+private @Nullable JsonParser current;
 
     /** Receives the values of fields. */
     @FunctionalInterface
@@ -53,7 +56,14 @@ final class FieldReader {
          * @param field the number of the field
          * @param encoded its value, encoded by {@link Ordered}
          */
-        void value(int field, byte[] encoded);
+        void value(int field, byte[] encoded) throws IOException;
+
+        /**
+         * The field is there, but has no value of its type.
+         *
+         * @param empty whether it is null, or an array, whose elements follow
+         */
+        default void other(int field, boolean empty) throws IOException {}
     }
 
     /** A place in the JSON values that leads to fields. */
@@ -64,8 +74,12 @@ final class FieldReader {
 
     private record Target(int field, Field.As as) {}
 
-    /** @param work is told about the elements of long values; an exception that it throws ends the reading */
-    FieldReader(List<Field> fields, Sink sink, IntConsumer work) {
+    /**
+     * @param work is told about the elements of long values; an exception that it throws ends the reading
+     * @param plainTimes whether dates and times without a zone are times too
+     */
+    FieldReader(List<Field> fields, Sink sink, IntConsumer work, boolean plainTimes) {
+        this.plainTimes = plainTimes;
         this.work = work;
         this.sink = sink;
         for (int i = 0; i < fields.size(); i++) {
@@ -87,13 +101,29 @@ final class FieldReader {
             return false;
         }
         tokens = 0;
-        try (JsonParser json = JSON.createParser(value)) {
+        try (JsonParser json = parser(value)) {
+current = json;
             json.nextToken();
             read(json, root);
             return json.nextToken() == null;
         } catch (IOException e) {
             return false; // It is not JSON.
         }
+    }
+
+    static JsonParser parser(byte[] value) throws IOException {
+        return JSON.createParser(value);
+    }
+
+    /** The value that the sink is receiving, as it is written. A text has no quotes. */
+    String text() throws IOException {
+        JsonParser json = Objects.requireNonNull(current);
+        return json.hasToken(JsonToken.START_OBJECT) ? "{…}" : json.getText();
+    }
+
+    /** Whether that value is a text. */
+    boolean isAtText() {
+        return Objects.requireNonNull(current).hasToken(JsonToken.VALUE_STRING);
     }
 
     private static boolean mayHaveFields(byte[] value) {
@@ -111,6 +141,17 @@ final class FieldReader {
             work.accept(TOKENS_BETWEEN_REPORTS);
         }
         JsonToken token = json.currentToken();
+        if (token == null) {
+            throw new IOException("the JSON ends too early");
+        }
+        for (Target target : node.here) {
+            byte[] encoded = encode(json, token, target.as());
+            if (encoded != null) {
+                sink.value(target.field(), encoded);
+            } else {
+                sink.other(target.field(), token == JsonToken.VALUE_NULL || token == JsonToken.START_ARRAY);
+            }
+        }
         if (token == JsonToken.START_ARRAY) {
             while (json.nextToken() != JsonToken.END_ARRAY) {
                 read(json, node);
@@ -125,19 +166,10 @@ final class FieldReader {
                     read(json, inside);
                 }
             }
-        } else if (token == null) {
-            throw new IOException("the JSON ends too early");
-        } else {
-            for (Target target : node.here) {
-                byte[] encoded = encode(json, token, target.as());
-                if (encoded != null) {
-                    sink.value(target.field(), encoded);
-                }
-            }
         }
-    }
+}
 
-    private static byte @Nullable [] encode(JsonParser json, JsonToken token, Field.As as) throws IOException {
+private byte @Nullable [] encode(JsonParser json, JsonToken token, Field.As as) throws IOException {
         try {
             return switch (token) {
                 case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> as == Field.As.TIME ? null : number(json);
@@ -172,11 +204,11 @@ final class FieldReader {
         return Ordered.number(new BigDecimal(text));
     }
 
-    private static byte[] text(String text, Field.As as) {
+    private byte[] text(String text, Field.As as) {
         return switch (as) {
             case VALUE -> Ordered.text(text);
             case NUMBER -> decimal(text.strip());
-            case TIME -> Ordered.time(TimeText.parse(text));
+            case TIME -> Ordered.time(plainTimes ? Times.micros(text) : TimeText.parse(text));
         };
     }
 }

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The value is the length of what precedes the key, in 2 bytes, and a byte with bit 0 if the entry has several keys and
  * bit 1 if a field is missing. In the second case it is the key.
  *
- * <p>History: version 1, BlockDB 0.1.
+ * <p>History: version 1, BlockDB 0.1. Version 2 also has dates and times without a zone. It differs only if the index
+ * {@link #hasTimes}.
  *
  * <p>Threading: one thread at a time.
  */
@@ -75,7 +76,12 @@ public final class IndexKeys {
         this.claims = unique ? new Claims(fields) : null;
         this.fields = fields.toArray(new SortField[0]);
         this.only = new byte[fields.size()][];
-        this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, work);
+        this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, work, true);
+    }
+
+    /** Whether an index of these fields reads times. */
+    public static boolean hasTimes(List<SortField> fields) {
+        return fields.stream().anyMatch(each -> each.field().as() == Field.As.TIME);
     }
 
     private void take(int field, byte[] value) {

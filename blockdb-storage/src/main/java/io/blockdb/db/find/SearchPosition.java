@@ -11,13 +11,15 @@ import org.jspecify.annotations.Nullable;
  *   0 | key                                           that of the keys
  *   1 | sequence of its declaration, 8 bytes | key    that of an index, with a key of the index
  *   2 | place | key                                   the order that the query asks for
+ *   3 | values of a group                             that of groups
  * </pre>
  */
 public final class SearchPosition {
     private static final byte OF_KEYS = 0;
     private static final byte OF_INDEX = 1;
     private static final byte OF_ORDER = 2;
-    private static final int INDEX_HEAD = 1 + Long.BYTES;
+    static final byte OF_GROUPS = 3;
+private static final int INDEX_HEAD = 1 + Long.BYTES;
 
     private SearchPosition() {}
 
@@ -55,8 +57,23 @@ public final class SearchPosition {
                         || position[0] > OF_ORDER
                         || (position[0] == OF_ORDER) != ordered
                         || (position[0] == OF_INDEX && position.length < INDEX_HEAD))) {
-            throw new IllegalArgumentException("the search cannot continue there: the position is of another search");
+            throw ofAnotherSearch();
         }
+    }
+
+    /**
+     * Checks that a position is that of a group.
+     *
+     * @throws IllegalArgumentException if it is not
+     */
+    public static void checkGroup(byte @Nullable [] position) {
+        if (position != null && (position.length < 2 || position[0] != OF_GROUPS)) {
+            throw ofAnotherSearch();
+        }
+    }
+
+    private static IllegalArgumentException ofAnotherSearch() {
+        return new IllegalArgumentException("the search cannot continue there: the position is of another search");
     }
 
     /** The declaration of the index whose order the search follows, or -1. */

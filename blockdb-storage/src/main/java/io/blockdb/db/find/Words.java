@@ -50,6 +50,22 @@ final class Words {
         return there;
     }
 
+    void expect(String sign, String what) {
+        if (!take(sign)) {
+            throw expected(what);
+        }
+    }
+
+    /** As {@link #take}, unless what follows shows that the word is the name of a field. */
+    boolean takeUnlessField(String word) {
+        int begin = at;
+        if (take(word) && (atEnd() || "=<>!.:".indexOf(text.charAt(at)) < 0) && !take("starts with")) {
+            return true;
+        }
+        at = begin;
+        return false;
+    }
+
     IllegalArgumentException expected(String what) {
         String rest = text.substring(at);
         String found = rest.isEmpty()
@@ -85,11 +101,16 @@ final class Words {
         return there;
     }
 
-    private String name() {
+    /** Counts a name, or a value of a list. */
+    void countName() {
         if (++names > NAMES_MAX) {
-            throw new IllegalArgumentException(
-                    "expected at most " + NAMES_MAX + " names of fields, found more at character " + (at + 1));
+            throw new IllegalArgumentException("expected at most " + NAMES_MAX
+                    + " names of fields and values of lists, found more at character " + (at + 1));
         }
+    }
+
+    private String name() {
+        countName();
         if (isQuoted()) {
             return quoted();
         }
@@ -128,13 +149,12 @@ final class Words {
         }
     }
 
-    /** The characters up to the next space. */
+    /** The characters up to the next space, comma or closing parenthesis. */
     String word() {
         int begin = at;
-        while (at < text.length() && !Character.isWhitespace(text.charAt(at))) {
-            at++;
-        }
-        return text.substring(begin, at);
+        while (at < text.length() && !Character.isWhitespace(text.charAt(at)) && ",)".indexOf(text.charAt(at)) < 0) {
+ at++; }
+ return text.substring(begin, at);
     }
 
     /** Goes back by the length of a word that was just read. */

@@ -121,7 +121,6 @@ public final class FieldIndex implements AutoCloseable {
     private volatile boolean stopping;
 
     private FieldIndex(
-            FileSystem fileSystem,
             Path root,
             Options options,
             Index keys,
@@ -129,7 +128,7 @@ public final class FieldIndex implements AutoCloseable {
             Version version,
             long storedAtOpen)
             throws IOException {
-        this.fileSystem = fileSystem;
+        this.fileSystem = options.environment().fileSystem();
         this.root = root;
         this.disk = new FieldIndexFiles(fileSystem, root);
         this.readOnly = options.readOnly();
@@ -164,17 +163,16 @@ public final class FieldIndex implements AutoCloseable {
      * @param root the directory; need not exist
      * @param keys the index of all keys, whose memory this one shares
      * @param besideWriter whether another process writes. Its index may have more blocks than this ledger shows
+     * @param hasTimes whether a field is read as a time
      */
-    public static FieldIndex open(
-            FileSystem fileSystem, Path root, Options options, Index keys, Ledger ledger, boolean besideWriter)
-            throws IOException {
-        FieldIndexFiles disk = new FieldIndexFiles(fileSystem, root);
+    public static FieldIndex open(Path root, Options options, Index keys, Ledger ledger, boolean besideWriter, boolean hasTimes) throws IOException {
+        FieldIndexFiles disk = new FieldIndexFiles(options.environment().fileSystem(), root, hasTimes);
         Version stored = disk.stored();
         Version found = disk.usable(stored, ledger, besideWriter);
         if (!options.readOnly()) {
             found = disk.begin(found);
         }
-        return new FieldIndex(fileSystem, root, options, keys, ledger, found, stored.number());
+        return new FieldIndex(root, options, keys, ledger, found, stored.number());
     }
 
     /** Deletes the files of an index that nobody has open. */

@@ -28,6 +28,12 @@ final class FieldIndexFiles {
      */
     private static final String SALTED = "SALTED";
 
+    /**
+     * An empty file beside the manifest. It says that an index of times has the keys of version 2. A writer that knows
+     * only version 1 deletes it before it adds anything, as it does every file that the manifest does not name.
+     */
+    private static final String VERSION_2 = "VERSION-2";
+
     private static final byte[] ZEROS = new byte[64 << 10];
 
     private final FileSystem fileSystem;
@@ -35,11 +41,19 @@ final class FieldIndexFiles {
     private final Path directory;
     private volatile boolean salted;
 
+    /** Whether the stored keys may lack dates and times without a zone. */
+    private final boolean outdated;
+
     FieldIndexFiles(FileSystem fileSystem, Path root) throws IOException {
+        this(fileSystem, root, false);
+    }
+
+    FieldIndexFiles(FileSystem fileSystem, Path root, boolean hasTimes) throws IOException {
         this.fileSystem = fileSystem;
         this.root = root;
         this.directory = Objects.requireNonNull(SstableFormat.path(root, 1).getParent());
         this.salted = fileSystem.exists(root.resolve(SALTED));
+this.outdated = hasTimes && !fileSystem.exists(directory.resolve(VERSION_2));
     }
 
     /** The index as its manifest describes it; empty if that is missing or damaged. */
@@ -58,7 +72,7 @@ final class FieldIndexFiles {
         return head == null || point.blocks() > head.blocks();
     }
 
-    /** A stored version, or the empty one if its files are missing or of another history. */
+    /** A stored version, or the empty one if its files are missing, outdated or of another history. */
     Version usable(Version version, Ledger ledger, boolean mayBeAhead) throws IOException {
         for (SstableInfo file : version.files()) {
             Path path = SstableFormat.path(root, file.fileNumber());
@@ -71,7 +85,7 @@ final class FieldIndexFiles {
                 || (isAhead(then, ledger)
                         ? mayBeAhead
                         : then.lastHash().equals(ledger.pointAt(then.blocks()).lastHash()));
-        return same ? version : Version.empty();
+        return same && !outdated ? version : Version.empty();
     }
 
     /** Deletes the files that do not belong to a version. If it is empty, writes the first manifest before that. */
@@ -84,11 +98,14 @@ final class FieldIndexFiles {
         }
         Set<String> known = new HashSet<>();
         known.add(Manifest.FILE_NAME);
+known.add(VERSION_2);
         version.files().forEach(file -> known.add(SstableFormat.fileName(file.fileNumber())));
         for (String name : fileSystem.list(directory)) {
             if (!known.contains(name)) {
-                delete(directory.resolve(name));
-            }
+                delete(directory.resolve(name)); } }
+        if (outdated) {
+            fileSystem.create(directory.resolve(VERSION_2)).close();
+            fileSystem.syncDirectory(directory);
         }
         return version;
     }

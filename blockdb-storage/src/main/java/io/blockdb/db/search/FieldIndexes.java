@@ -1,5 +1,7 @@
 package io.blockdb.db.search;
 
+import io.blockdb.db.find.SortField;
+import io.blockdb.db.find.IndexKeys;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
@@ -274,12 +276,11 @@ public final class FieldIndexes implements AutoCloseable {
     private DeclaredIndex open(IndexesTable.Entry entry, long sequence) throws IOException {
         Ledger ledger = state.ledger();
         FieldIndex index = FieldIndex.open(
-                options.environment().fileSystem(),
                 directory.resolve(Long.toString(sequence)),
                 options,
                 state.index(),
                 ledger,
-                options.readOnly() && data.writer() != null);
+                options.readOnly() && data.writer() != null, IndexKeys.hasTimes(SortField.parse(entry.fields())));
         if (entry.unique() && index.reached().isGenesis()) {
             // The table had no entries before the declaration.
             index.reach(ledger.pointAt(ledger.bodyOfSequence(sequence).header().height()));

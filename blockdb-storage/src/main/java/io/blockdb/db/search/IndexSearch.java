@@ -1,5 +1,6 @@
 package io.blockdb.db.search;
 
+import java.util.function.Predicate;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Revision;
 import io.blockdb.db.find.Criteria;
@@ -33,6 +34,7 @@ final class IndexSearch {
     private final SearchBudget budget;
     private final Matcher matcher;
     private final FirstHits page;
+private final Predicate<byte[]> skipped;
 
     /** For the sequence of an entry with several keys, the hash of the key at which it counts. */
     private final Map<Long, Integer> remembered = new HashMap<>();
@@ -44,7 +46,9 @@ final class IndexSearch {
 
     private long count;
 
-    IndexSearch(Criteria query, FieldIndexes.Choice choice, Matcher matcher, SearchBudget budget) {
+    /** @param skipped whether a key is left out */
+IndexSearch(Criteria query, FieldIndexes.Choice choice, Matcher matcher, SearchBudget budget, Predicate<byte[]> skipped) {
+this.skipped = skipped;
         this.query = query;
         this.index = choice.index();
         this.range = choice.range();
@@ -97,14 +101,14 @@ final class IndexSearch {
     private boolean visit(IndexWalk walk, boolean unknown, boolean whole, Detour detour) throws IOException {
         Revision found = walk.read();
         byte[] value = found.value();
-        if (value == null) {
-            detour.add(1);
+        if (value == null || skipped.test(found.key())) { detour.add(1);
             return true;
         }
         boolean several = walk.isOneOfSeveral();
         boolean first = !several || (unknown && remembered.size() < REMEMBERED_MAX);
         boolean exact = range.exact() && walk.isComplete();
-        byte[] place = exact && (inOrder || query.sortFields().isEmpty()) ? new byte[0] : matcher.place(value);
+        boolean vouched = exact && !query.needsValues() && (inOrder || query.sortFields().isEmpty());
+byte[] place = vouched ? new byte[0] : matcher.place(value);
         byte[] wanted = place == null ? null : walk.indexKey();
         if (place != null && inOrder && !exact) {
             // An array counts by the first fitting element.
@@ -118,6 +122,9 @@ final class IndexSearch {
         }
         if (first || (unknown && here)) {
             budget.examine(value.length);
+if (!vouched) {
+matcher.survey(found.key(), value, place != null);
+}
         } else {
             detour.add(Detour.ofEntry(value.length));
         }
@@ -126,7 +133,7 @@ final class IndexSearch {
 
     private boolean take(Revision found, byte[] place, byte[] indexKey) {
         if (query.isCounting()) {
-            count++;
+matcher.total(); count++;
             return true;
         }
         if (query.sortFields().isEmpty()) {

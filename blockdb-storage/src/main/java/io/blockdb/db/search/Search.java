@@ -1,5 +1,7 @@
 package io.blockdb.db.search;
 
+import java.util.NavigableMap;
+import java.util.Map;
 import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
@@ -27,23 +29,56 @@ public final class Search {
     private final Criteria query;
     private final SearchBudget budget;
     private final Matcher matcher;
+private final NavigableMap<byte[], View> replaced;
 
     /** The index that was tried last, or null. */
     private @Nullable Choice choice;
 
-    /** @param goingOn called regularly; an exception ends the search */
-    public Search(View view, FieldIndexes indexes, Criteria query, Runnable goingOn) {
+    /**
+     * @param goingOn called regularly; an exception ends the search
+     * @param replaced keys that are read in other views. Only for a query that lists no entries
+     */
+    public Search(View view, FieldIndexes indexes, Criteria query, Runnable goingOn, NavigableMap<byte[], View> replaced) {
+        this.replaced = replaced;
         this.view = view;
         this.indexes = indexes;
         this.query = query;
         this.budget = new SearchBudget(query, goingOn);
-        this.matcher = new Matcher(query.ranges(), query.sortFields(), budget::work);
+        this.matcher = new Matcher(query, budget::work);
     }
 
     public Hits run() throws IOException {
         SearchPosition.check(query.after(), !query.sortFields().isEmpty());
-        Hits found = !view.canUseIndexes() || SearchPosition.isOfKeys(query.after()) ? null : fromIndex(true);
-        return found != null ? found : fromTable();
+        SearchPosition.checkGroup(query.afterGroup());
+        boolean indexed = view.canUseIndexes() && query.mayUseIndex() && !SearchPosition.isOfKeys(query.after());
+        Hits found = indexed ? fromIndex(true) : null;
+        return matcher.completed(withReplaced(found != null ? found : fromTable()));
+    }
+
+    private Hits withReplaced(Hits others) throws IOException {
+        long count = others.count();
+        for (Map.Entry<byte[], View> each : replaced.entrySet()) {
+            Revision found = each.getValue().find(query.table(), each.getKey());
+            if (found != null && examine(found) != null) {
+                matcher.total();
+                count++;
+            }
+        }
+        return replaced.isEmpty() ? others : budget.counted(count, others.index());
+    }
+
+    /** Counts an entry as read, and returns its place in the order, or null if it is not found. */
+    private byte @Nullable [] examine(Revision found) {
+        byte[] value = found.value();
+        budget.examine(value == null ? 0 : value.length);
+        byte[] place = matcher.place(value);
+        matcher.survey(found.key(), value, place != null);
+        return place;
+    }
+
+    private void beginAgain() {
+        budget.beginAgain();
+        matcher.reset();
     }
 
     private boolean followsIndex() {
@@ -66,8 +101,8 @@ public final class Search {
                             : indexes.reaches(chosen.index(), view.entries(), detour::add))) {
                 return null;
             }
-            budget.beginAgain();
-            return new IndexSearch(query, chosen, matcher, budget).run(view, detour);
+            beginAgain();
+return new IndexSearch(query, chosen, matcher, budget, replaced::containsKey).run(view, detour);
         } catch (Detour.TooLong e) {
             indexes.wake();
         } catch (SearchLimitException e) {
@@ -83,8 +118,7 @@ public final class Search {
                 return fromIndex(false);
             }
         }
-        if (chosen != null) {
-            budget.beginAgain();
+        if (chosen != null) { beginAgain();
         }
         return null;
     }
@@ -112,7 +146,7 @@ public final class Search {
             if (choice == null) {
                 throw indexIsGone();
             }
-            order = new IndexSearch(query, choice, matcher, budget);
+            order = new IndexSearch(query, choice, matcher, budget, replaced::containsKey);
         }
         byte[] after = followsKeys() ? SearchPosition.keyOf(query.after()) : null;
         KeyRange range = KeyRange.between(after == null ? null : Arrays.copyOf(after, after.length + 1), null);
@@ -120,15 +154,14 @@ public final class Search {
         long count = 0;
         try (KeyCursor cursor = view.cursor(query.table(), range, budget::work)) {
             while (cursor.next()) {
-                budget.examine(cursor.valueLength());
                 Revision found = cursor.revision();
                 byte[] value = found.value();
-                byte[] place = value == null ? null : matcher.place(value);
+                byte[] place = replaced.containsKey(found.key()) ? null : examine(found);
                 if (value == null || place == null) {
                     continue;
                 }
                 if (query.isCounting()) {
-                    count++;
+matcher.total(); count++;
                 } else if (order != null) {
                     page.add(found, order.position(found, value));
                 } else if (!followsKeys()) {

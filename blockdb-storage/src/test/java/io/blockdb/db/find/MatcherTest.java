@@ -1,5 +1,6 @@
 package io.blockdb.db.find;
 
+import io.blockdb.base.TableName;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -20,9 +21,12 @@ class MatcherTest {
             + " \"tags\": [\"new\", \"eu\"], \"a.b\": 1, \"empty\": {}, \"Größe\": \"ü\","
             + " \"lines\": [{\"sku\": \"x1\", \"count\": 2}, {\"sku\": \"y2\", \"count\": 9}]}";
 
+    private static Matcher matcher(String where, List<SortField> order) {
+        return new Matcher(new Criteria(TableName.DEFAULT, Where.parse(where), order, Outputs.NONE, 1, 1, false, true, null, null), done -> {});
+    }
+
     private static boolean matches(String where, String json) {
-        return new Matcher(FieldRange.parse(where), List.of(), done -> {}).place(json.getBytes(StandardCharsets.UTF_8))
-                != null;
+        return matcher(where, List.of()).place(json.getBytes(StandardCharsets.UTF_8)) != null;
     }
 
     @ParameterizedTest
@@ -41,7 +45,7 @@ class MatcherTest {
                 "date:time >= '2026-03-05T09:00:00Z' and date:time < '2026-03-05T09:00:01Z'",
                 "amount:number > 99",
                 "total:number > 99",
-                "tags = 'eu'",
+                "tags = 'eu'", "tags != 'us'", "tags in ('eu') or missing = 1", "tags = 'eu' and tags contains 'ew'", "not(total<>1200.5)", "date:time = 2026-03-05",
                 "lines.sku = 'y2' and lines.count = 2",
                 "\"a.b\" = 1",
                 "'customer'.\"id\" = 17",
@@ -60,7 +64,7 @@ class MatcherTest {
                 "customer = 17",
                 "Customer.id = 17",
                 "total < '2'",
-                "note = false",
+                "note = false", "not note = false", "amount != 1", "tags != 'eu'", "(lines.count > 2) and (lines.count < 9 and paid = false)",
                 "note >= 0",
                 "missing = 1",
                 "amount > 99",
@@ -73,6 +77,18 @@ class MatcherTest {
             })
     void notFound(String where) {
         assertFalse(matches(where, INVOICE));
+    }
+
+    @Test
+    void fieldsMayHaveTheNamesOfOperators() {
+        assertTrue(matches("not starts with 'a' and or = 1 and in.not = 2 and not >= 'a'", "{\"not\":\"ab\",\"or\":1,\"in\":{\"not\":2}}"));
+    }
+
+    @Test
+    void conditionsAreBounded() {
+        for (String where : List.of("(".repeat(100_000), "not ".repeat(100_000), "a in (" + "1,".repeat(3000) + "1)")) {
+            assertThrows(IllegalArgumentException.class, () -> Where.parse(where));
+        }
     }
 
     @Test
@@ -89,25 +105,27 @@ class MatcherTest {
             delimiter = '|',
             quoteCharacter = '`',
             value = {
-                "customer.id | expected =, <, <=, >, >= or 'starts with' at character 12, found the end",
-                "customer.id is 17 | expected =, <, <=, >, >= or 'starts with' at character 13, found 'is 17'",
-                "total >= 10 or total = 3 | expected 'and' or the end at character 13, found 'or total = 3'",
+                "customer.id | expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 12, found the end",
+                "customer.id is 17 | expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 13, found 'is 17'",
+                "total >= 12,400 | expected 'and', 'or' or the end at character 12, found ',400'",
+"(a = 1 or b = 2 | expected 'and', 'or' or ) at character 16, found the end",
+"a in 1 | expected a list of values in parentheses at character 6, found '1'",
                 "city = Basel | expected a number, true, false or a text in quotes at character 8, found 'Basel'",
                 "city = 'Basel | expected a closing ' for the text at character 8, found ''Basel'",
                 "total:number = '1 EUR' | expected a number at character 23, found the end",
-                "total:money = 1 | expected =, <, <=, >, >= or 'starts with' at character 6, found ':money = 1'",
+                "total:money = 1 | expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 6, found ':money = 1'",
                 "= 1 | expected the name of a field (in quotes if it has special characters) at character 1, found '="
                         + " 1'",
                 "total starts with 1 | expected a text in quotes, and a field without a type, at character 19, found"
                         + " '1'",
             })
     void unreadableConditions(String where, String message) {
-        IllegalArgumentException e = assertThrows(IllegalArgumentException.class, () -> FieldRange.parse(where));
+        IllegalArgumentException e = assertThrows(IllegalArgumentException.class, () -> Where.parse(where));
         assertEquals("'" + where + "': " + message, e.getMessage());
     }
 
     private static int order(String order, String a, String b) {
-        Matcher matcher = new Matcher(List.of(), SortField.parse(order), done -> {});
+        Matcher matcher = matcher("", SortField.parse(order));
         byte[] first = matcher.place(a.getBytes(StandardCharsets.UTF_8));
         byte[] second = matcher.place(b.getBytes(StandardCharsets.UTF_8));
         return first == null || second == null ? 99 : Integer.signum(Arrays.compareUnsigned(first, second));

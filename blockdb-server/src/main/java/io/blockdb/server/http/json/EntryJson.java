@@ -69,17 +69,23 @@ public final class EntryJson {
 
     /** Writes an entry of a listing. Returns the length of its key and value. */
     public static long listed(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+        json.writeStartObject();
+        long length = content(json, entry, wanted);
+        json.writeEndObject();
+        return length;
+    }
+
+    /** Writes the fields of a listed entry. Returns the length of its key and value. */
+    static long content(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
         byte[] key = entry.revision().key();
         byte[] value = entry.revision().value();
         ByteText shown = wanted.able(key, value);
-        json.writeStartObject();
-        bytes(json, "key", key, shown);
+bytes(json, "key", key, shown);
         bytes(json, "value", value, shown);
         json.writeStringField("encoding", shown.label());
         origin(json, entry);
         rest(json, entry);
-        json.writeEndObject();
-        return key.length + (value == null ? 0L : value.length);
+return key.length + (value == null ? 0L : value.length);
     }
 
     /** Writes a key of a listing without its value. Returns its length. */

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.server.http.json.FoundJson;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Query;
 import io.blockdb.server.http.Access;
@@ -44,16 +45,21 @@ record FindResource(Targets targets, Reading reading, Duration timeout) {
         Query query = query(ctx);
         reading.page(ctx, target, page -> {
             RequestMemory.of(ctx).awaitTurn();
-            Matches found = search(page.moment(), query.after(page.position()), detail, deadline);
+            Detail needed = detail == Detail.KEY && !query.fields().isEmpty() ? Detail.VALUE : detail;
+Matches found = search(page.moment(), query.after(page.position()), needed, deadline);
             Replies.large(ctx, json -> {
                 json.writeStringField("table", query.table().toString());
                 page.writeHead(json);
                 json.writeStringField("index", found.index());
                 json.writeNumberField("examined", found.examined());
-                if (query.isCounting()) {
+                FoundJson.gaps(json, found.gaps());
+                if (query.isCounting() || query.isGrouped()) {
                     json.writeNumberField("count", found.count());
                 }
-                page.writeCursor(json, list(json, found, detail, encoding));
+                if (query.isGrouped()) {
+                    FoundJson.groups(json, found.groups());
+                }
+                page.writeCursor(json, list(json, query, found, detail, encoding));
             });
         });
     }
@@ -64,6 +70,15 @@ record FindResource(Targets targets, Reading reading, Duration timeout) {
                 .scanMax(Asked.number(ctx, "scan_limit", 1, Query.SCAN_MAX, Query.SCAN_MAX));
         query = read("where", ctx.queryParam("where"), query::where);
         query = read("order", ctx.queryParam("order"), query::order);
+        query = read("fields", ctx.queryParam("fields"), query::fields);
+        query = read("group_by", ctx.queryParam("group_by"), query::groupBy);
+        query = read("sum", ctx.queryParam("sum"), query::sum);
+        query = read("min", ctx.queryParam("min"), query::min);
+        query = read("max", ctx.queryParam("max"), query::max);
+        if (query.isGrouped() && !query.order().isBlank()) {
+            throw Problem.invalid("order cannot be combined with group_by, sum, min or max: groups come in the order of their values");
+        }
+        query = Asked.truth(ctx, "no_index") ? query.withoutIndex() : query;
         return Asked.truth(ctx, "count") ? query.counting() : query;
     }
 
@@ -84,16 +99,21 @@ record FindResource(Targets targets, Reading reading, Duration timeout) {
     }
 
     /** Writes the entries of a page. Returns the position where the next page begins, or null. */
-    private byte @Nullable [] list(JsonGenerator json, Matches found, Detail detail, ByteText encoding)
+    private byte @Nullable [] list(JsonGenerator json, Query query, Matches found, Detail detail, ByteText encoding)
             throws IOException {
         List<Matches.Hit> hits = found.hits();
         json.writeArrayFieldStart("entries");
         int shown = 0;
+        boolean selects = !query.fields().isEmpty();
         for (long bytes = 0; shown < hits.size() && bytes < reading.limits().pageSize(); shown++) {
             Matches.Hit hit = hits.get(shown);
-            bytes += detail == Detail.KEY
-                    ? EntryJson.listed(json, hit.key(), hit.sequence(), encoding)
-                    : EntryJson.listed(json, hit.entry().run(), encoding);
+            if (selects) {
+                bytes += FoundJson.selected(json, query, hit.entry().run(), detail != Detail.KEY, encoding);
+            } else {
+                bytes += detail == Detail.KEY
+                        ? EntryJson.listed(json, hit.key(), hit.sequence(), encoding)
+                        : EntryJson.listed(json, hit.entry().run(), encoding);
+            }
         }
         json.writeEndArray();
         return shown == hits.size() ? found.next() : hits.get(shown - 1).position();

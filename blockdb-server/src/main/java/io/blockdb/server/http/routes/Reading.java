@@ -1,5 +1,7 @@
 package io.blockdb.server.http.routes;
 
+import java.time.ZoneOffset;
+import java.time.LocalDate;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.server.config.ServerConfig;
@@ -115,7 +117,12 @@ final class Reading {
             return now;
         }
         if (text.indexOf('-', 1) > 0) {
-            return now.time(Asked.time("at", text));
+            try {
+                return now.time(text, LocalDate.now(ZoneOffset.UTC));
+            } catch (IllegalArgumentException e) {
+                throw Problem.invalid("at: '" + Shown.text(text)
+                        + "' is not a time: write it like 2026-06-30 or 2026-06-30T23:59:59Z, and a + as %2B");
+            }
         }
         int ledgers = target.store().ledgers().size();
         if (ledgers == 1 || (oneKey && text.matches("[0-9]+"))) {

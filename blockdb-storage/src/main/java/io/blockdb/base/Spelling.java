@@ -1,9 +1,14 @@
-package io.blockdb.server.config;
+package io.blockdb.base;
 
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the known word that was probably meant. */
+/**
+ * Finds the known word that was probably meant.
+ *
+ * @hidden
+ */
+@Internal
 public final class Spelling {
     private Spelling() {}
 
@@ -22,7 +27,7 @@ public final class Spelling {
     }
 
     /** The Levenshtein distance, computed with two rows of the usual table. */
-    private static int edits(String from, String to) {
+    public static int edits(String from, String to) {
         int[] row = new int[to.length() + 1];
         for (int j = 0; j <= to.length(); j++) {
             row[j] = j;

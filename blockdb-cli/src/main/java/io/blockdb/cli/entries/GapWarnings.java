@@ -1,0 +1,107 @@
+package io.blockdb.cli.entries;
+
+import io.blockdb.cli.output.Counts;
+import io.blockdb.cli.output.Messages;
+import io.blockdb.db.Hits.Gap;
+import io.blockdb.db.Query;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Warns of the entries in which a search could not read a field.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class GapWarnings {
+    /** A table of at most so many entries is read once more, if no page has seen all of it. */
+    private static final long CHECKED_MAX = 10_000;
+
+    private final Query query;
+
+    /** Pages may read the same entries. So their counts are not added, and each field keeps its worst page. */
+    private final Map<String, Gap> gaps = new LinkedHashMap<>();
+
+    /** For each field, the number of pages in which no entry had it. */
+    private final Map<String, Integer> unknown = new HashMap<>();
+
+    private int pages;
+
+    /** Whether the gaps are those of the whole table. */
+    private boolean whole;
+
+    GapWarnings(Query query) {
+        this.query = query;
+    }
+
+    void add(Matches page) {
+        whole |= page.index() == null && (query.isGrouped() || !query.order().isBlank() || (pages == 0 && page.next() == null));
+        pages += page.examined() > 0 ? 1 : 0;
+        for (Gap gap : page.gaps()) {
+            unknown.merge(gap.field(), gap.unknown() ? 1 : 0, Integer::sum);
+            gaps.merge(gap.field(), gap, (a, b) -> isWorse(b, a) ? b : a);
+        }
+    }
+
+    private static boolean isWorse(Gap a, Gap b) {
+        return a.unreadable() != b.unreadable() ? a.unreadable() > b.unreadable() : a.missing() > b.missing();
+    }
+
+    /** Counts the gaps of the whole table, if that is missing and quick. Returns whether they are known now. */
+    boolean complete(Moment moment, Runnable goingOn) throws IOException {
+        // A page from a server does not say which of the chosen fields are unknown.
+        if (query.fields().isEmpty() && (whole || (query.where() + query.order()).isBlank())) {
+            return true;
+        }
+        try {
+            Query all = query.counting().withoutIndex().scanMax(Math.min(CHECKED_MAX, query.scanMax()));
+            Matches counted = moment.find(all, Detail.KEY, goingOn);
+            gaps.clear();
+            unknown.clear();
+            pages = 0;
+            add(counted);
+            whole = true;
+            return true;
+        } catch (IllegalArgumentException e) {
+            return whole; // The table is too large, or the server is of a release that counts no gaps.
+        }
+    }
+
+    void print(Messages messages) {
+        for (Gap gap : gaps.values()) {
+            if (unknown.getOrDefault(gap.field(), 0) == pages) {
+                messages.warning((whole ? "no entry" : "no entry that was read") + " has the field " + gap.field()
+                        + (gap.nearest() == null ? "" : " (did you mean " + gap.nearest() + "?)"));
+                continue;
+            }
+            String example = ", such as '" + gap.key() + "'";
+            if (gap.unreadable() > 0) {
+                messages.warning(gap.field() + " has another type or form in " + entries(gap.unreadable()) + example
+                        + " with " + gap.value() + hint(gap));
+            }
+            if (gap.missing() > 0) {
+                messages.warning(
+                        gap.field() + " is missing in " + entries(gap.missing()) + (gap.unreadable() > 0 ? "" : example));
+            }
+        }
+    }
+
+    private String entries(long count) {
+        return (whole ? "" : "at least ") + Counts.format(count, "entry");
+    }
+
+    private static String hint(Gap gap) {
+        String value = String.valueOf(gap.value());
+        if (!value.matches("\".*[0-9].*\"")) {
+            return "";
+        }
+        if (gap.field().endsWith(":number") || gap.field().endsWith(":time")) {
+            return "; 'import --type' converts such texts";
+        }
+        return value.matches("\"[-+0-9.,' ]+\"") ? "; " + gap.field() + ":number reads texts as numbers" : "";
+    }
+}

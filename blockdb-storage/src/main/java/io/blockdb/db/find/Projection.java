@@ -1,0 +1,120 @@
+package io.blockdb.db.find;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.blockdb.db.Hits;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.math.BigDecimal;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes one field out of a JSON value, as it is stored. If an array is on the way to it, the result is an array of what
+ * the elements have there.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class Projection {
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private final JsonParser in;
+    private final List<String> path;
+    private final StringWriter text = new StringWriter();
+    private final JsonGenerator out;
+    private @Nullable Object plain;
+    private int found;
+    private boolean inArray;
+
+    private Projection(JsonParser in, List<String> path) throws IOException {
+        this.in = in;
+        this.path = path;
+        this.out = JSON.createGenerator(text);
+    }
+
+    /** The fields of a value by their names. All are null if the value is not JSON. */
+    public static Map<String, @Nullable Object> of(Outputs outputs, byte @Nullable [] value) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        for (Outputs.Column column : outputs.columns()) {
+            fields.put(column.name(), value == null ? null : of(column.field(), value));
+        }
+        return fields;
+    }
+
+    private static @Nullable Object of(Field field, byte[] value) {
+        try (JsonParser in = FieldReader.parser(value)) {
+            return new Projection(in, field.path()).read();
+        } catch (IOException e) {
+            return null; // It is not JSON.
+        }
+    }
+
+    private @Nullable Object read() throws IOException {
+        out.writeStartArray();
+        in.nextToken();
+        read(0, false);
+        out.close();
+        if (found == 0 || in.nextToken() != null) {
+            return null;
+        }
+        StringBuffer all = text.getBuffer();
+        if (found > 1 || inArray) {
+            return new Hits.Json(all.toString());
+        }
+        return plain != null ? plain : new Hits.Json(all.substring(1, all.length() - 1));
+    }
+
+    private void read(int depth, boolean element) throws IOException {
+        JsonToken token = in.currentToken();
+        if (token == null) {
+            throw new IOException("the JSON ends too early");
+        } else if (depth == path.size() && token != JsonToken.VALUE_NULL) {
+            found++;
+            inArray |= element;
+            plain = plain(token);
+            copy();
+        } else if (token == JsonToken.START_ARRAY) {
+            while (in.nextToken() != JsonToken.END_ARRAY) {
+                read(depth, true);
+            }
+        } else if (token == JsonToken.START_OBJECT) {
+            for (String name = in.nextFieldName(); name != null; name = in.nextFieldName()) {
+                in.nextToken();
+                if (name.equals(path.get(depth))) {
+                    read(depth + 1, element);
+                } else {
+                    in.skipChildren();
+                }
+            }
+        }
+    }
+
+    private @Nullable Object plain(JsonToken token) throws IOException {
+        if (token.isNumeric()) {
+            try {
+                return Totals.bounded(new BigDecimal(in.getText()));
+            } catch (NumberFormatException e) {
+                return null; // Its exponent is too large.
+            }
+        }
+        return token.isBoolean() ? (Object) in.getBooleanValue() : token.isScalarValue() ? in.getText() : null;
+    }
+
+    /** Copies the current value. Numbers keep their digits. */
+    private void copy() throws IOException {
+        int open = 0;
+        do {
+            JsonToken token = open == 0 ? in.currentToken() : in.nextToken();
+            if (token.isNumeric()) {
+                out.writeNumber(in.getText());
+            } else {
+                out.copyCurrentEvent(in);
+            }
+            open += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
+        } while (open > 0);
+    }
+}

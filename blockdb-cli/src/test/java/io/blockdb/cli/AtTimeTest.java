@@ -1,12 +1,12 @@
 package io.blockdb.cli;
 
-import java.time.ZoneOffset;
-import java.time.LocalDate;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TimeText;
 import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,10 +51,13 @@ final class AtTimeTest {
 
     @Test
     void aDateIsItsEndAndTodayIsThePresent() {
-        assertTrue(cli.run("get", "k", "--at", "1999-12-31").err().contains("no database at 1999-12-31T23:59:59.999999Z"));
+        assertTrue(
+                cli.run("get", "k", "--at", "1999-12-31").err().contains("no database at 1999-12-31T23:59:59.999999Z"));
         // If midnight passes meanwhile, the end of that day has the same state.
         String today = LocalDate.now(ZoneOffset.UTC).toString();
-        assertEquals(cli.run("scan", "-t", "t").done(), cli.run("scan", "-t", "t", "--at", today).done());
+        assertEquals(
+                cli.run("scan", "-t", "t").done(),
+                cli.run("scan", "-t", "t", "--at", today).done());
     }
 
     @Test

@@ -87,7 +87,8 @@ final class FindTest {
 
     private void importBank() {
         cli.input("id,day,amount\n1,2026-03-31,900.10\n2,2026-03-01,\"12,400.00\"\n3,2026-04-01,0.20\n4,,0.0000001\n")
-                .run("import", "-", "--format", "csv", "--key", "id", "-t", "bank").done();
+                .run("import", "-", "--format", "csv", "--key", "id", "-t", "bank")
+                .done();
     }
 
     private String warnings(String where) {
@@ -97,22 +98,34 @@ final class FindTest {
     @Test
     void warnsOfWhatItCannotReadAlsoWithAnIndex() {
         importBank();
-        String odd = "Warning: amount:number has another type or form in 1 entry, such as '2' with \"12,400.00\"; 'import --type' converts such texts\n";
+        String odd =
+                "Warning: amount:number has another type or form in 1 entry, such as '2' with \"12,400.00\"; 'import --type' converts such texts\n";
         assertEquals(odd, warnings("amount:number > 0"));
-        assertEquals("Warning: amount has another type or form in 4 entries, such as '1' with \"900.10\"; amount:number reads texts as numbers\n", warnings("amount > 100"));
+        assertEquals(
+                "Warning: amount has another type or form in 4 entries, such as '1' with \"900.10\"; amount:number reads texts as numbers\n",
+                warnings("amount > 100"));
         assertEquals("Warning: no entry has the field amout (did you mean amount?)\n", warnings("amout > 100"));
-        cli.run("index", "create", "bank", "by_amount", "--field", "amount:number").done();
+        cli.run("index", "create", "bank", "by_amount", "--field", "amount:number")
+                .done();
         assertEquals(odd, warnings("amount:number > 100"));
     }
 
     @Test
     void printsGroupsAndChosenFields() {
         importBank();
-        assertEquals("day:month,sum(amount:number),count\n2026-03,900.10,2\n2026-04,0.20,1\n,0.0000001,1\n",
-                cli.run("find", "bank", "--group-by", "day:month", "--sum", "amount:number", "-o", "csv").out());
-        assertEquals("{\"min(total)\":0,\"max(total)\":290,\"count\":30}\n", cli.run(arguments("--min", "total", "--max", "total")).done());
-        assertEquals("key,encoding,total\ni07,text,70\n", cli.run(arguments("--where", "total = 70", "--fields", "total", "-o", "csv")).done());
-        assertTrue(cli.run(arguments("--sum", "total", "--order", "total")).err().contains("take no --order"));
+        assertEquals(
+                "day:month,sum(amount:number),count\n2026-03,900.10,2\n2026-04,0.20,1\n,0.0000001,1\n",
+                cli.run("find", "bank", "--group-by", "day:month", "--sum", "amount:number", "-o", "csv")
+                        .out());
+        assertEquals(
+                "{\"min(total)\":0,\"max(total)\":290,\"count\":30}\n",
+                cli.run(arguments("--min", "total", "--max", "total")).done());
+        assertEquals(
+                "key,encoding,total\ni07,text,70\n",
+                cli.run(arguments("--where", "total = 70", "--fields", "total", "-o", "csv"))
+                        .done());
+        assertTrue(
+                cli.run(arguments("--sum", "total", "--order", "total")).err().contains("take no --order"));
     }
 
     @Test

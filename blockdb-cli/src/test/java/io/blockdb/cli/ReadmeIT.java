@@ -67,7 +67,7 @@ final class ReadmeIT {
         assertTrue(outcome.out.contains("✗ Blockchain integrity verification failed"), outcome.out);
         assertTrue(outcome.out.contains("ledger/0000000001.seg @"), outcome.out);
         assertTrue(outcome.out.contains("verify said no"), outcome.out);
-assertTrue(outcome.out.contains("\"2026-03\",\"sum(amount)\":11200.10,"), outcome.out);
+        assertTrue(outcome.out.contains("\"2026-03\",\"sum(amount)\":11200.10,"), outcome.out);
         assertTrue(outcome.out.contains("✓ The receipt is valid"), outcome.out);
         assertTrue(outcome.out.contains("grew out of the one of"), outcome.out);
         assertEquals(3, outcome.out.split("Verifying blockchain integrity", -1).length - 1, outcome.out);

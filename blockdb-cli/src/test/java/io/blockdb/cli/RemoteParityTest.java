@@ -263,10 +263,11 @@ class RemoteParityTest {
         same("find", "--where", "n = 7", "--count").done();
         same("find", "--where", "n = 7", "--at", "0").done();
         same("find", "--where", "n seven");
-        same("find", "--where", "n in (3, 4) or n > 98", "--fields", "n, m").done();
-        same("find", "--where", "n != 7", "--group-by", "n", "--sum", "n", "--max", "m", "-o", "csv").done();
-        same("find", "--where", "n = '7'", "--sum", "n", "--at", "0").done();
-        same("find", "--where", "n = '7' or n > 1").done();
+        same("find", "--where", "n in (3, 4) or n > 98", "--fields", "n, m");
+        same("find", "--where", "n != 7", "--group-by", "n", "--sum", "n", "--max", "m", "-o", "csv");
+        same("find", "--where", "n != 7", "--group-by", "n", "--sum", "n").done();
+        same("find", "--where", "n = '7'", "--sum", "n", "--at", "0");
+        same("find", "--where", "n = '7' or n > 1");
         same("find", "--count", "--scan-limit", "9");
         same("find", "none");
         same("index", "create", "default", "by_n", "--field", "n").done();

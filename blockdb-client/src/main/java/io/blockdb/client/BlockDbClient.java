@@ -1,6 +1,5 @@
 package io.blockdb.client;
 
-import io.blockdb.db.Hits;
 import io.blockdb.base.LedgerId;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.Call;
@@ -9,6 +8,7 @@ import io.blockdb.client.wire.Errand;
 import io.blockdb.client.wire.Fields;
 import io.blockdb.client.wire.Problem;
 import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.db.Hits;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
@@ -342,8 +342,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if the search cannot be parsed, or needs more than {@link Find#scanLimit} entries
      */
     public Found findPage(Find find, @Nullable String cursor) {
-        return sender.call(find.page(Detail.VALUE, cursor)
-                .map(Found::of));
+        return sender.call(find.page(Detail.VALUE, cursor).map(Found::of));
     }
 
     /** The groups of a search with {@link Find#groupBy} or {@link Find#sum}. {@link #findPage} also has the gaps. */

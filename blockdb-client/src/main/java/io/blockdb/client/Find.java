@@ -49,26 +49,26 @@ public final class Find {
     }
 
     /** Makes a group for each value of these fields, or of {@code date:day}, {@code date:month} or {@code date:year}. */
-public Find groupBy(String fields) {
-return with("group_by", fields);
-}
+    public Find groupBy(String fields) {
+        return with("group_by", fields);
+    }
 
-/** Adds up these fields exactly, for each of the {@link BlockDbClient#groups}. */
-public Find sum(String fields) {
-return with("sum", fields);
-}
+    /** Adds up these fields exactly, for each of the {@link BlockDbClient#groups}. */
+    public Find sum(String fields) {
+        return with("sum", fields);
+    }
 
-/** Asks for the smallest values of these fields in each group. */
-public Find min(String fields) {
-return with("min", fields);
-}
+    /** Asks for the smallest values of these fields in each group. */
+    public Find min(String fields) {
+        return with("min", fields);
+    }
 
-/** Asks for the greatest values of these fields in each group. */
-public Find max(String fields) {
-return with("max", fields);
-}
+    /** Asks for the greatest values of these fields in each group. */
+    public Find max(String fields) {
+        return with("max", fields);
+    }
 
-/** Reads the table even if an index would help, so that {@link Found#gaps} counts all entries. */
+    /** Reads the table even if an index would help, so that {@link Found#gaps} counts all entries. */
     public Find withoutIndex() {
         return with("no_index", true);
     }

@@ -1,8 +1,8 @@
 package io.blockdb.client;
 
 import io.blockdb.client.wire.Selection;
-import java.util.List;
 import io.blockdb.db.Hits;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param gaps the fields that it could not read in some of them
  * @param groups in place of the rows, if the search has groups or sums
  */
-public record Found(Page<Row> page, @Nullable String index, long examined, List<Hits.Gap> gaps, List<Hits.Group> groups) {
+public record Found(
+        Page<Row> page, @Nullable String index, long examined, List<Hits.Gap> gaps, List<Hits.Group> groups) {
     /** A page without gaps and groups. */
     public Found(Page<Row> page, @Nullable String index, long examined) {
         this(page, index, examined, List.of(), List.of());

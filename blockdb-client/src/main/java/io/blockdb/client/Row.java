@@ -1,8 +1,8 @@
 package io.blockdb.client;
 
-import java.util.Map;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Query;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**

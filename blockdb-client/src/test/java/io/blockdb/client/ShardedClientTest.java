@@ -1,6 +1,5 @@
 package io.blockdb.client;
 
-import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -21,6 +20,7 @@ import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -236,9 +236,21 @@ class ShardedClientTest {
                         .at(cut)));
         assertTrue(client.getAt(Key.of("cut", "later"), cut).isEmpty());
         List<String> groups = new ArrayList<>();
-        client.groups(Find.in("cut").groupBy("n").sum("n").pageSize(1).at(cut)).forEach(group -> groups.add(group.values().toString()));
+        client.groups(Find.in("cut").groupBy("n").sum("n").pageSize(1).at(cut))
+                .forEach(group -> groups.add(group.values().toString()));
         assertEquals(List.of("{n=0, sum(n)=0}", "{n=1, sum(n)=1}"), groups);
-        assertEquals(3, client.findPage(Find.in("cut").where("n = 'x'").withoutIndex(), null).gaps().get(0).unreadable());
-        assertEquals("{n=2}", client.find(Find.in("cut").where("n > 1")).iterator().next().fields("n").toString());
+        assertEquals(
+                3,
+                client.findPage(Find.in("cut").where("n = 'x'").withoutIndex(), null)
+                        .gaps()
+                        .get(0)
+                        .unreadable());
+        assertEquals(
+                "{n=2}",
+                client.find(Find.in("cut").where("n > 1"))
+                        .iterator()
+                        .next()
+                        .fields("n")
+                        .toString());
     }
 }

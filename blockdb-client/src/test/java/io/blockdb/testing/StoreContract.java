@@ -250,7 +250,8 @@ public abstract class StoreContract {
 
     @Test
     void groupsGoOnBehindTheirPage() throws IOException {
-        Query query = Query.of(filled()).where("n in (1, 2) or not n < 10").sum("n").max("m");
+        Query query =
+                Query.of(filled()).where("n in (1, 2) or not n < 10").sum("n").max("m");
         Moment now = read(At.NOW);
 
         Matches all = now.find(query, Detail.KEY, () -> {});
@@ -258,9 +259,16 @@ public abstract class StoreContract {
         Matches second = now.find(query.groupBy("n").after(first.groups().get(1).position()), Detail.KEY, () -> {});
 
         assertEquals("{sum(n)=24, max(m)=null}", all.groups().get(0).values().toString());
-        assertEquals(List.of(4L, "n"), List.of(all.gaps().get(0).missing(), all.gaps().get(0).nearest()));
+        assertEquals(
+                List.of(4L, "n"),
+                List.of(all.gaps().get(0).missing(), all.gaps().get(0).nearest()));
         assertEquals(3, first.groups().size());
-        assertEquals("[10, 11]", second.groups().stream().map(group -> group.values().get("n")).toList().toString());
+        assertEquals(
+                "[10, 11]",
+                second.groups().stream()
+                        .map(group -> group.values().get("n"))
+                        .toList()
+                        .toString());
         assertNull(second.next());
     }
 

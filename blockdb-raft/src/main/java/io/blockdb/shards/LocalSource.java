@@ -249,7 +249,8 @@ record LocalSource(LocalParticipant replica) implements Source {
 
     @Override
     public Searches.Result search(Question question, byte @Nullable [] after, Cut cut) throws IOException {
-        return inquire(question.query(), after, cut, new Deadline(Shards.READ_PATIENCE)).result();
+        return inquire(question.query(), after, cut, new Deadline(Shards.READ_PATIENCE))
+                .result();
     }
 
     @Override
@@ -277,14 +278,17 @@ record LocalSource(LocalParticipant replica) implements Source {
                 keys.put(reached, hit.key());
             }
         }
-        
+
         for (byte[] key : moment.late.keySet()) {
             Hits.Hit hit = match(query, moment.of(key), key);
             if (hit != null) {
                 keys.put(ordered ? hit.position() : Searches.marked(AMONG_LATE, key), key);
             }
         }
-        return Searches.Answer.of(hits(moment, query.table(), after == null ? keys : keys.tailMap(after, false)), hits.complete() ? null : reached, hits);
+        return Searches.Answer.of(
+                hits(moment, query.table(), after == null ? keys : keys.tailMap(after, false)),
+                hits.complete() ? null : reached,
+                hits);
     }
 
     private static Hits.@Nullable Hit match(Query query, Snapshot snapshot, byte[] key) throws IOException {

@@ -1,18 +1,18 @@
 package io.blockdb.shards;
 
-import java.util.Map;
-import java.util.HashMap;
-import java.util.ArrayList;
-import java.math.BigDecimal;
-import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.Cut;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +57,13 @@ public final class Searches {
         /** Everything but the entries. */
         Hits rest(Query query) {
             List<String> names = query.columns();
-            return new Hits(List.of(), result.count, result.next == null, result.examined, result.index, gaps,
+            return new Hits(
+                    List.of(),
+                    result.count,
+                    result.next == null,
+                    result.examined,
+                    result.index,
+                    gaps,
                     groups.stream().map(group -> group.named(names)).toList());
         }
     }
@@ -80,7 +86,10 @@ public final class Searches {
     }
 
     /** A value of a group. At most one component is not null. */
-    record Cell(@Nullable String number, @Nullable String text, @Nullable String truth) {
+    record Cell(
+            @Nullable String number,
+            @Nullable String text,
+            @Nullable String truth) {
         static Cell of(@Nullable Object value) {
             return new Cell(
                     value instanceof BigDecimal ? value.toString() : null,
@@ -88,7 +97,8 @@ public final class Searches {
                     value instanceof Boolean ? value.toString() : null);
         }
 
-        @Nullable Object value() {
+        @Nullable
+        Object value() {
             return number != null ? new BigDecimal(number) : truth != null ? (Object) Boolean.valueOf(truth) : text;
         }
     }
@@ -120,13 +130,15 @@ public final class Searches {
                     Answer answer = router.read(shard, source -> ask(source, query, start, cut, goingOn));
                     return ordered ? answer : inShard(shard, answer);
                 });
-        Hits rest = query.merged(answers.stream().map(answer -> answer.rest(query)).toList());
+        Hits rest =
+                query.merged(answers.stream().map(answer -> answer.rest(query)).toList());
         return query.isGrouped()
                 ? new Page(List.of(), rest.next(), rest)
                 : merge(answers.stream().map(Answer::result).toList(), query.limit(), rest);
     }
 
-    static Answer ask(Source source, Query query, byte @Nullable [] after, Cut cut, Runnable goingOn) throws IOException {
+    static Answer ask(Source source, Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
+            throws IOException {
         if (source instanceof LocalSource here) {
             return here.inquire(query, after, cut, goingOn);
         }
@@ -148,7 +160,8 @@ public final class Searches {
                 .map(hit -> new Hit(hit.row, marked(shard, hit.position)))
                 .toList();
         byte[] next = result.next == null ? null : marked(shard, result.next);
-        return new Answer(new Result(hits, next, result.count, result.examined, result.index), answer.gaps, answer.groups);
+        return new Answer(
+                new Result(hits, next, result.count, result.examined, result.index), answer.gaps, answer.groups);
     }
 
     static byte[] marked(int mark, byte[] position) {

@@ -60,15 +60,32 @@ interface Source {
     }
 
     /** A {@link Query} with what it shows, or with its groups. */
-    record Inquiry(Question question, String fields, String groupBy, String sum, String min, String max, boolean indexed) {
+    record Inquiry(
+            Question question, String fields, String groupBy, String sum, String min, String max, boolean indexed) {
         static Inquiry of(Query query) {
             return new Inquiry(
-                    new Question(query.table(), query.where(), query.order(), query.limit(), query.scanMax(), query.isCounting()),
-                    query.fields(), query.groupBy(), query.sum(), query.min(), query.max(), query.mayUseIndex());
+                    new Question(
+                            query.table(),
+                            query.where(),
+                            query.order(),
+                            query.limit(),
+                            query.scanMax(),
+                            query.isCounting()),
+                    query.fields(),
+                    query.groupBy(),
+                    query.sum(),
+                    query.min(),
+                    query.max(),
+                    query.mayUseIndex());
         }
 
         Query query() {
-            Query query = question.query().fields(fields).groupBy(groupBy).sum(sum).min(min).max(max);
+            Query query = question.query()
+                    .fields(fields)
+                    .groupBy(groupBy)
+                    .sum(sum)
+                    .min(min)
+                    .max(max);
             return indexed ? query : query.withoutIndex();
         }
     }

@@ -1,19 +1,19 @@
 package io.blockdb.shards;
 
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import io.blockdb.raft.calls.NotServedException;
-import io.blockdb.raft.calls.Calls;
-import io.blockdb.db.Hits;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.raft.calls.Calls;
+import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.service.Cut;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class ListingsTest extends WithThreeShards {
         for (Map.Entry<Cut, NavigableMap<String, Integer>> cut : cuts.entrySet()) {
             checkScans(cut.getKey(), cut.getValue());
             checkSearches(cut.getKey(), cut.getValue(), indexed);
-checkGroups(cut.getKey(), cut.getValue());
+            checkGroups(cut.getKey(), cut.getValue());
         }
     }
 
@@ -115,9 +115,13 @@ checkGroups(cut.getKey(), cut.getValue());
         byte[] after = null;
         do {
             Searches.Page page = shards.reads.search(query.after(after), cut, () -> {});
-            page.rest().groups().forEach(group -> found.add(group.values().get("n") + "=" + group.values().get("sum(n)")));
+            page.rest()
+                    .groups()
+                    .forEach(group -> found.add(
+                            group.values().get("n") + "=" + group.values().get("sum(n)")));
             Hits.Gap gap = page.rest().gaps().get(0);
-            assertEquals(List.of("m", page.rest().count(), true), List.of(gap.field(), gap.missing(), gap.unknown()), which);
+            assertEquals(
+                    List.of("m", page.rest().count(), true), List.of(gap.field(), gap.missing(), gap.unknown()), which);
             after = page.next();
         } while (after != null);
         assertEquals(expected.entrySet().toString(), found.toString(), which);

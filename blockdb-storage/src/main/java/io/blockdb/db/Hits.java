@@ -1,7 +1,7 @@
 package io.blockdb.db;
 
-import java.util.Map;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,9 @@ public record Hits(
         long count,
         boolean complete,
         long examined,
-        @Nullable String index, List<Gap> gaps, List<Group> groups) {
+        @Nullable String index,
+        List<Gap> gaps,
+        List<Group> groups) {
     /** A page without gaps and groups. */
     public Hits(List<Hit> hits, long count, boolean complete, long examined, @Nullable String index) {
         this(hits, count, complete, examined, index, List.of(), List.of());
@@ -31,7 +33,9 @@ public record Hits(
         if (complete || (hits.isEmpty() && groups.isEmpty())) {
             return null;
         }
-        return hits.isEmpty() ? groups.get(groups.size() - 1).position() : hits.get(hits.size() - 1).position();
+        return hits.isEmpty()
+                ? groups.get(groups.size() - 1).position()
+                : hits.get(hits.size() - 1).position();
     }
 
     /**
@@ -48,7 +52,13 @@ public record Hits(
      * @param nearest for an unknown field, the most similar name in the first entries; else null
      */
     public record Gap(
-            String field, long missing, long unreadable, @Nullable String key, @Nullable String value, boolean unknown, @Nullable String nearest) {}
+            String field,
+            long missing,
+            long unreadable,
+            @Nullable String key,
+            @Nullable String value,
+            boolean unknown,
+            @Nullable String nearest) {}
 
     /**
      * The entries found that are equal in the fields of {@link Query#groupBy(String)}.

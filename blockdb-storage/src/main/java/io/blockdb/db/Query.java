@@ -1,21 +1,20 @@
 package io.blockdb.db;
 
-import io.blockdb.db.find.Totals;
-import io.blockdb.db.find.Survey;
-import io.blockdb.db.find.Projection;
-import io.blockdb.db.find.Outputs.Role;
-import io.blockdb.db.find.Outputs;
-import io.blockdb.db.find.Where;
 import io.blockdb.base.Internal;
-import java.util.Objects;
-import java.util.Map;
 import io.blockdb.base.TableName;
 import io.blockdb.db.find.Criteria;
-import io.blockdb.db.find.FieldRange;
 import io.blockdb.db.find.Matcher;
+import io.blockdb.db.find.Outputs;
+import io.blockdb.db.find.Outputs.Role;
+import io.blockdb.db.find.Projection;
 import io.blockdb.db.find.SearchPosition;
 import io.blockdb.db.find.SortField;
+import io.blockdb.db.find.Survey;
+import io.blockdb.db.find.Totals;
+import io.blockdb.db.find.Where;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,10 +35,10 @@ public final class Query {
     private final String order;
     private final List<SortField> sortFields;
     private final Outputs outputs;
-private final int limit;
+    private final int limit;
     private final long scanMax;
     private final boolean counting;
-private final boolean indexed;
+    private final boolean indexed;
     private final byte @Nullable [] after;
 
     private Query(
@@ -47,14 +46,16 @@ private final boolean indexed;
             Where where,
             String order,
             List<SortField> sortFields,
-            Outputs outputs, int limit,
+            Outputs outputs,
+            int limit,
             long scanMax,
-            boolean counting, boolean indexed,
+            boolean counting,
+            boolean indexed,
             byte @Nullable [] after) {
         this.table = table;
         this.where = where;
         this.outputs = outputs;
-this.indexed = indexed;
+        this.indexed = indexed;
         this.order = order;
         this.sortFields = sortFields;
         this.limit = limit;
@@ -75,7 +76,8 @@ this.indexed = indexed;
      * @throws IllegalArgumentException if they cannot be read
      */
     public Query where(String conditions) {
-        return new Query(table, Where.parse(conditions), order, sortFields, outputs, limit, scanMax, counting, indexed, after);
+        return new Query(
+                table, Where.parse(conditions), order, sortFields, outputs, limit, scanMax, counting, indexed, after);
     }
 
     /**
@@ -131,7 +133,8 @@ this.indexed = indexed;
     }
 
     private Query with(Role role, String fields) {
-        return new Query(table, where, order, sortFields, outputs.with(role, fields), limit, scanMax, counting, indexed, after);
+        return new Query(
+                table, where, order, sortFields, outputs.with(role, fields), limit, scanMax, counting, indexed, after);
     }
 
     /**
@@ -255,7 +258,8 @@ this.indexed = indexed;
     }
 
     /** The conditions as they were written. */
-    public String where() { return where.text();
+    public String where() {
+        return where.text();
     }
 
     /** The order as it was written. */
@@ -295,7 +299,17 @@ this.indexed = indexed;
 
     Criteria criteria() {
         boolean grouped = isGrouped();
-return new Criteria(table, where, sortFields, outputs, limit, scanMax, counting || grouped, indexed, grouped ? null : after, grouped ? after : null);
+        return new Criteria(
+                table,
+                where,
+                sortFields,
+                outputs,
+                limit,
+                scanMax,
+                counting || grouped,
+                indexed,
+                grouped ? null : after,
+                grouped ? after : null);
     }
 
     /** Where to continue, as given to {@link #after(byte[])}. */

@@ -1,17 +1,17 @@
 package io.blockdb.db;
 
 import io.blockdb.base.Internal;
-import java.util.Arrays;
-import java.util.TreeMap;
-import java.util.NavigableMap;
-import java.util.Map;
 import io.blockdb.base.TableName;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.Search;
 import io.blockdb.db.state.View;
 import io.blockdb.db.state.Views;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 

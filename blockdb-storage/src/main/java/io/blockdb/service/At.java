@@ -1,9 +1,8 @@
 package io.blockdb.service;
 
-import java.time.ZoneOffset;
-import java.time.LocalDate;
-import io.blockdb.base.TimeText;
 import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;

@@ -20,7 +20,9 @@ public record Matches(
         byte @Nullable [] next,
         long count,
         long examined,
-        @Nullable String index, List<Hits.Gap> gaps, List<Hits.Group> groups) {
+        @Nullable String index,
+        List<Hits.Gap> gaps,
+        List<Hits.Group> groups) {
     /** A page of entries, with everything else that an answer of the engine has. */
     public Matches(List<Hit> hits, byte @Nullable [] next, Hits rest) {
         this(hits, next, rest.count(), rest.examined(), rest.index(), rest.gaps(), rest.groups());

@@ -82,7 +82,8 @@ class FieldStepTest {
         try (BlockDb db = BlockDb.open(Workload.ROOT, options(files))) {
             Commit batch = write(db, KEYS);
             Ledger ledger = db.engine().state().ledger();
-            try (FieldIndex index = FieldIndex.open( root, options(files), db.engine().state().index(), ledger, false, false)) {
+            try (FieldIndex index =
+                    FieldIndex.open(root, options(files), db.engine().state().index(), ledger, false, false)) {
                 try (FieldStep step = new FieldStep(index, TABLE, fields, false, done -> {})) {
                     assertTrue(step.add(ledger.blockOfSequence(batch.sequence())));
                     assertTrue(files.exists(root.resolve("index/000001.sst")));

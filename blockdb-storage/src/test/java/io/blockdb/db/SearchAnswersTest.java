@@ -39,7 +39,10 @@ class SearchAnswersTest {
     private void put(String... values) throws IOException {
         WriteBatch batch = new WriteBatch();
         for (String value : values) {
-            batch.put(BANK, ("k" + ++keys).getBytes(UTF_8), value.replace('\'', '"').getBytes(UTF_8));
+            batch.put(
+                    BANK,
+                    ("k" + ++keys).getBytes(UTF_8),
+                    value.replace('\'', '"').getBytes(UTF_8));
         }
         db.write(batch);
     }
@@ -49,7 +52,10 @@ class SearchAnswersTest {
     }
 
     private String groups(Query query) throws IOException {
-        return search(query).groups().stream().map(group -> group.count() + " " + group.values().values()).toList().toString();
+        return search(query).groups().stream()
+                .map(group -> group.count() + " " + group.values().values())
+                .toList()
+                .toString();
     }
 
     @Test
@@ -62,7 +68,9 @@ class SearchAnswersTest {
         assertEquals(
                 List.of(new Gap("a", 3, 3, "k1", "\"900.00\"", false, null)),
                 search(ALL.where("not a > 100")).gaps());
-        assertEquals(List.of(new Gap("b", 6, 0, "k1", null, false, null)), search(ALL.order("b")).gaps());
+        assertEquals(
+                List.of(new Gap("b", 6, 0, "k1", null, false, null)),
+                search(ALL.order("b")).gaps());
         assertEquals(List.of(), search(ALL.fields("b")).gaps());
         assertEquals("[7 [907.00]]", groups(ALL.sum("a:number")));
         assertEquals(3, search(ALL.sum("a:number")).gaps().get(0).unreadable());
@@ -72,7 +80,11 @@ class SearchAnswersTest {
     void anUnknownFieldGetsTheNearestName() throws IOException {
         put("{'id':1,'Amount':2,'customer':{'name':'Ann'}}");
 
-        for (Query query : List.of(ALL.where("amout > 1"), ALL.order("amount"), ALL.fields("amonut"), ALL.where("id = 2").sum("AMOUNT"))) {
+        for (Query query : List.of(
+                ALL.where("amout > 1"),
+                ALL.order("amount"),
+                ALL.fields("amonut"),
+                ALL.where("id = 2").sum("AMOUNT"))) {
             assertEquals("Amount", search(query).gaps().get(0).nearest());
         }
         assertEquals("customer.name", search(ALL.groupBy("name")).gaps().get(0).nearest());
@@ -84,7 +96,9 @@ class SearchAnswersTest {
         db.awaitErased(db.erase(BANK, "k2".getBytes(UTF_8), db.snapshot().sequence() - 1, "asked for", "test"));
 
         assertEquals("[1 [1]]", groups(ALL.sum("a")));
-        assertEquals(List.of(new Gap("a", 1, 0, "k2", null, false, null)), search(ALL.sum("a")).gaps());
+        assertEquals(
+                List.of(new Gap("a", 1, 0, "k2", null, false, null)),
+                search(ALL.sum("a")).gaps());
     }
 
     @Test
@@ -92,8 +106,12 @@ class SearchAnswersTest {
         put("{'a':0.10,'g':1}", "{'a':[0.20,1e2],'g':1.0}", "{'a':1e99999999,'g':true}", "{'a':-3,'g':[1,2]}");
 
         assertEquals("[4 [97.30, -3, 100]]", groups(ALL.sum("a").min("a").max("a")));
-        assertEquals(List.of(new Gap("a", 0, 1, "k3", "1e99999999", false, null)), search(ALL.sum("a").min("a")).gaps());
-        assertEquals("[1 [true, null], 2 [1, 100.30], 1 [null, -3]]", groups(ALL.groupBy("g").sum("a")));
+        assertEquals(
+                List.of(new Gap("a", 0, 1, "k3", "1e99999999", false, null)),
+                search(ALL.sum("a").min("a")).gaps());
+        assertEquals(
+                "[1 [true, null], 2 [1, 100.30], 1 [null, -3]]",
+                groups(ALL.groupBy("g").sum("a")));
         assertEquals("[0 [null]]", groups(ALL.where("a = 17").sum("a")));
     }
 
@@ -109,18 +127,25 @@ class SearchAnswersTest {
         Hits first = search(query);
 
         assertFalse(first.complete());
-        assertEquals(3000, first.groups().size() + search(query.after(first.next())).groups().size());
-        assertThrows(IllegalArgumentException.class, () -> search(query.after(search(ALL.limit(1)).next())));
+        assertEquals(
+                3000,
+                first.groups().size()
+                        + search(query.after(first.next())).groups().size());
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> search(query.after(search(ALL.limit(1)).next())));
     }
 
     @Test
     void chosenFieldsAreAsTheyAreStored() {
-        byte[] value = "{\"a\":1.50,\"o\":{\"x\":[2.0,null]},\"l\":[{\"s\":\"u\"},{}],\"t\":\"é\",\"n\":null}".getBytes(UTF_8);
+        byte[] value =
+                "{\"a\":1.50,\"o\":{\"x\":[2.0,null]},\"l\":[{\"s\":\"u\"},{}],\"t\":\"é\",\"n\":null}".getBytes(UTF_8);
 
         assertEquals(
                 "{t=é, a=1.50, o={\"x\":[2.0,null]}, l.s=[\"u\"], n=null, z=null}",
                 ALL.fields("t, a, o, l.s, n, z").select(value).toString());
-        assertEquals("{a=null}", ALL.fields("a").select("{\"a\":1,".getBytes(UTF_8)).toString());
+        assertEquals(
+                "{a=null}", ALL.fields("a").select("{\"a\":1,".getBytes(UTF_8)).toString());
         assertThrows(IllegalArgumentException.class, () -> ALL.fields("a").sum("a"));
     }
 

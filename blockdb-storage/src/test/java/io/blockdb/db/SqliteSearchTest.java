@@ -80,7 +80,8 @@ class SqliteSearchTest {
             String json = String.join(",", cells.stream().map(Both::find).toList());
             batch.put(TABLE, ("" + key).getBytes(UTF_8), ("{" + json + "}").getBytes(UTF_8));
             sql.append("INSERT INTO p VALUES (%d, %s);\n"
-                    .formatted(key, String.join(",", cells.stream().map(Both::sql).toList())));
+                    .formatted(
+                            key, String.join(",", cells.stream().map(Both::sql).toList())));
         }
         return batch;
     }
@@ -100,7 +101,8 @@ class SqliteSearchTest {
     }
 
     private Both money() {
-        long cents = random.nextInt(5) == 0 ? random.nextLong() % 50_000_000_000_000_000L : random.nextInt(41) * 10 - 200;
+        long cents =
+                random.nextInt(5) == 0 ? random.nextLong() % 50_000_000_000_000_000L : random.nextInt(41) * 10 - 200;
         return new Both(BigDecimal.valueOf(cents, 2).toString(), "" + cents);
     }
 
@@ -126,7 +128,8 @@ class SqliteSearchTest {
         Both a = condition(depth - 1);
         Both b = condition(depth - 1);
         // Without parentheses, both languages must give "not", "and" and "or" the same precedence.
-        String form = any(List.of("not %s", "not (%s)", "%s and %s", "%s and %s", "%s or %s", "(%s or %s)", "(%s and %s)"));
+        String form =
+                any(List.of("not %s", "not (%s)", "%s and %s", "%s and %s", "%s or %s", "(%s or %s)", "(%s and %s)"));
         return new Both(form.formatted(a.find, b.find), form.formatted(a.sql, b.sql));
     }
 
@@ -154,7 +157,9 @@ class SqliteSearchTest {
     private Both compared(String field, String column, Supplier<Both> values) {
         Both a = values.get();
         Both b = values.get();
-        String form = random.nextInt(4) > 0 ? "%s " + any(SIGNS) + " %s" : any(List.of("%s in (%s, %s)", "%s not in (%s,%s)"));
+        String form = random.nextInt(4) > 0
+                ? "%s " + any(SIGNS) + " %s"
+                : any(List.of("%s in (%s, %s)", "%s not in (%s,%s)"));
         return new Both(form.formatted(field, a.find, b.find), form.formatted(column, a.sql, b.sql));
     }
 
@@ -194,12 +199,16 @@ class SqliteSearchTest {
                         where.sql,
                         columns.isEmpty()
                                 ? ""
-                                : "GROUP BY " + columns + " ORDER BY " + by.sql.replace("|", " NULLS LAST, ") + " NULLS LAST"));
+                                : "GROUP BY " + columns + " ORDER BY " + by.sql.replace("|", " NULLS LAST, ")
+                                        + " NULLS LAST"));
         StringBuilder rows = new StringBuilder();
         for (Hits page : pages(db, query.groupBy(by.find).sum("amount").min("s").max("s"))) {
             for (Hits.Group group : page.groups()) {
                 for (Object value : group.values().values()) {
-                    rows.append(value instanceof BigDecimal money ? money.movePointRight(2) : value == null ? "" : value)
+                    rows.append(
+                                    value instanceof BigDecimal money
+                                            ? money.movePointRight(2)
+                                            : value == null ? "" : value)
                             .append('|');
                 }
                 rows.append(group.count()).append('\n');

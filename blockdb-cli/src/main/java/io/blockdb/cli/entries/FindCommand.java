@@ -1,27 +1,27 @@
 package io.blockdb.cli.entries;
 
-import java.math.BigDecimal;
-import java.util.Map;
-import java.util.ArrayList;
-import io.blockdb.cli.output.Column;
-import io.blockdb.db.Hits;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Matches;
 import io.blockdb.service.Moment;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -34,9 +34,9 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Conditions compare a field with =, !=, <, <=, >, >=, 'in (1, 2)', 'contains' or 'starts with'. They are",
-"joined by 'and', 'or', 'not' and parentheses. Texts are in quotes. A field in an object is written",
-"customer.id. An array is found if one of its elements is. total:number reads texts as numbers, and",
-"date:time reads them as times. A warning counts the entries whose field is missing or of another type.",
+            "joined by 'and', 'or', 'not' and parentheses. Texts are in quotes. A field in an object is written",
+            "customer.id. An array is found if one of its elements is. total:number reads texts as numbers, and",
+            "date:time reads them as times. A warning counts the entries whose field is missing or of another type.",
             "",
             "On a terminal at most 1,000 rows are shown, unless --limit says otherwise. 'receipt --sequence N'",
             "proves an entry that was found. It does not prove that nothing else fits.",
@@ -45,7 +45,7 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli find invoices --where 'customer.id = 17 and total >= 1000'",
             "  blockdb-cli find invoices --where 'city = \"Basel\"' --order date:desc --limit 20",
             "  blockdb-cli find invoices --where 'paid = false' --count --at 2026-06-30",
-"  blockdb-cli find invoices --sum total --group-by date:month"
+            "  blockdb-cli find invoices --sum total --group-by date:month"
         })
 public final class FindCommand extends BaseCommand {
     private static final long TERMINAL_LIMIT = 1000;
@@ -66,25 +66,31 @@ public final class FindCommand extends BaseCommand {
             description = "Sort by these fields, such as 'date:desc, total'. Entries without them are left out.")
     private String order = "";
 
-    @Option(names = "--fields", paramLabel = "FIELDS", description = "Print these fields in place of the value, such as 'date, total'.")
-private String fields = "";
+    @Option(
+            names = "--fields",
+            paramLabel = "FIELDS",
+            description = "Print these fields in place of the value, such as 'date, total'.")
+    private String fields = "";
 
-@Option(names = "--group-by", paramLabel = "FIELDS", description = "Print a row for each value of these fields, or of date:day, date:month or date:year.")
-private String groupBy = "";
+    @Option(
+            names = "--group-by",
+            paramLabel = "FIELDS",
+            description = "Print a row for each value of these fields, or of date:day, date:month or date:year.")
+    private String groupBy = "";
 
-@Option(names = "--sum", paramLabel = "FIELDS", description = "Print the exact sums of these fields.")
-private String sum = "";
+    @Option(names = "--sum", paramLabel = "FIELDS", description = "Print the exact sums of these fields.")
+    private String sum = "";
 
-@Option(names = "--min", paramLabel = "FIELDS", description = "Print the smallest values of these fields.")
-private String min = "";
+    @Option(names = "--min", paramLabel = "FIELDS", description = "Print the smallest values of these fields.")
+    private String min = "";
 
-@Option(names = "--max", paramLabel = "FIELDS", description = "Print the greatest values of these fields.")
-private String max = "";
+    @Option(names = "--max", paramLabel = "FIELDS", description = "Print the greatest values of these fields.")
+    private String max = "";
 
-@Option(names = "--no-index", description = "Read the whole table, so that the warnings count all entries.")
-private boolean noIndex;
+    @Option(names = "--no-index", description = "Read the whole table, so that the warnings count all entries.")
+    private boolean noIndex;
 
-@Option(names = "--limit", paramLabel = "N", description = "Print at most N rows; 0: all.")
+    @Option(names = "--limit", paramLabel = "N", description = "Print at most N rows; 0: all.")
     private @Nullable Long limit;
 
     @Option(names = "--keys-only", description = "Leave the values out.")
@@ -127,7 +133,14 @@ private boolean noIndex;
         if (scanLimit != null && scanLimit < 1) {
             throw new UsageException("--scan-limit must be at least 1");
         }
-        Query asked = Query.of(name).where(where).order(order).fields(fields).groupBy(groupBy).sum(sum).min(min).max(max)
+        Query asked = Query.of(name)
+                .where(where)
+                .order(order)
+                .fields(fields)
+                .groupBy(groupBy)
+                .sum(sum)
+                .min(min)
+                .max(max)
                 .scanMax(scanLimit == null ? Query.SCAN_MAX : scanLimit);
         Query query = noIndex ? asked.withoutIndex() : asked;
         if (query.isGrouped() && (keysOnly || !order.isEmpty())) {
@@ -144,7 +157,7 @@ private boolean noIndex;
         }
         long usual = session().streams().outIsTerminal() ? TERMINAL_LIMIT : 0;
         long wanted = limit == null ? usual : limit;
-long most = wanted == 0 ? Long.MAX_VALUE : wanted;
+        long most = wanted == 0 ? Long.MAX_VALUE : wanted;
         return database().reading(db -> print(db, query, format, most));
     }
 
@@ -164,7 +177,11 @@ long most = wanted == 0 ? Long.MAX_VALUE : wanted;
             return keysOnly ? ScanCommand.KEYS : ScanCommand.COLUMNS;
         }
         List<Column> columns = new ArrayList<>();
-        int named = Query.of(query.table()).fields(fields).groupBy(groupBy).columns().size();
+        int named = Query.of(query.table())
+                .fields(fields)
+                .groupBy(groupBy)
+                .columns()
+                .size();
         for (String field : query.columns()) {
             // In quotes it is the same field, and differs from the columns that every answer has.
             String name = List.of("key", "encoding", "count").contains(field) ? '"' + field + '"' : field;
@@ -181,7 +198,8 @@ long most = wanted == 0 ? Long.MAX_VALUE : wanted;
     /** The cells of a row. Numbers have all their digits and no exponent. */
     private static List<@Nullable Object> cells(Map<String, @Nullable Object> values) {
         List<@Nullable Object> cells = new ArrayList<>();
-        values.forEach((name, value) -> cells.add(value instanceof BigDecimal number ? new Hits.Json(number.toPlainString()) : value));
+        values.forEach((name, value) ->
+                cells.add(value instanceof BigDecimal number ? new Hits.Json(number.toPlainString()) : value));
         return cells;
     }
 
@@ -191,7 +209,8 @@ long most = wanted == 0 ? Long.MAX_VALUE : wanted;
         } else if (query.columns().isEmpty()) {
             ScanCommand.row(rows, query.table(), hit.entry().run().revision(), format);
         } else {
-            List<@Nullable Object> cells = cells(query.select(hit.entry().run().revision().value()));
+            List<@Nullable Object> cells =
+                    cells(query.select(hit.entry().run().revision().value()));
             cells.add(0, hit.key());
             rows.add(cells.toArray());
         }
@@ -205,18 +224,20 @@ long most = wanted == 0 ? Long.MAX_VALUE : wanted;
         long examined = 0;
         boolean more = false;
         Matches found;
-GapWarnings gaps = new GapWarnings(query);
-try (Rows rows = Rows.of(format, session(), columns(query))) {
+        GapWarnings gaps = new GapWarnings(query);
+        try (Rows rows = Rows.of(format, session(), columns(query))) {
             do {
                 found = moment.find(
                         page, keysOnly ? Detail.KEY : Detail.VALUE, session().cancellation()::check);
                 examined += found.examined();
                 gaps.add(found);
-                int size = query.isGrouped() ? found.groups().size() : found.hits().size();
+                int size =
+                        query.isGrouped() ? found.groups().size() : found.hits().size();
                 more = size > most - written;
                 for (int i = 0; i < size && written < most; i++, written++) {
                     if (query.isGrouped()) {
-                        List<@Nullable Object> cells = cells(found.groups().get(i).values());
+                        List<@Nullable Object> cells =
+                                cells(found.groups().get(i).values());
                         cells.add(found.groups().get(i).count());
                         rows.add(cells.toArray());
                     } else {
@@ -227,7 +248,7 @@ try (Rows rows = Rows.of(format, session(), columns(query))) {
             } while (!more && found.next() != null);
         }
         noteIfNone(db, query, query.isGrouped() ? found.count() : written);
-noteHow(moment, gaps, found.index(), examined);
+        noteHow(moment, gaps, found.index(), examined);
         if (more && limit == null) {
             out().flush();
             messages().note("there are more rows; --limit 0 shows all of them");
@@ -240,9 +261,13 @@ noteHow(moment, gaps, found.index(), examined);
         boolean checked = gaps.complete(moment, session().cancellation()::check);
         gaps.print(messages());
         if (session().streams().errIsTerminal()) {
-            messages().note((index == null ? "no index was used" : "index " + index + " was used") + ", and " + Counts.format(examined, "entry") + " read");
+            messages()
+                    .note((index == null ? "no index was used" : "index " + index + " was used") + ", and "
+                            + Counts.format(examined, "entry") + " read");
             if (index != null && !checked) {
-                messages().note("the index leads past entries whose field is missing or of another type; --no-index counts them");
+                messages()
+                        .note(
+                                "the index leads past entries whose field is missing or of another type; --no-index counts them");
             }
         }
     }

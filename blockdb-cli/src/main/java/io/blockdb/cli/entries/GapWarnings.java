@@ -39,7 +39,8 @@ final class GapWarnings {
     }
 
     void add(Matches page) {
-        whole |= page.index() == null && (query.isGrouped() || !query.order().isBlank() || (pages == 0 && page.next() == null));
+        whole |= page.index() == null
+                && (query.isGrouped() || !query.order().isBlank() || (pages == 0 && page.next() == null));
         pages += page.examined() > 0 ? 1 : 0;
         for (Gap gap : page.gaps()) {
             unknown.merge(gap.field(), gap.unknown() ? 1 : 0, Integer::sum);
@@ -84,8 +85,8 @@ final class GapWarnings {
                         + " with " + gap.value() + hint(gap));
             }
             if (gap.missing() > 0) {
-                messages.warning(
-                        gap.field() + " is missing in " + entries(gap.missing()) + (gap.unreadable() > 0 ? "" : example));
+                messages.warning(gap.field() + " is missing in " + entries(gap.missing())
+                        + (gap.unreadable() > 0 ? "" : example));
             }
         }
     }

@@ -1,14 +1,13 @@
 package io.blockdb.cli.frame;
 
-import java.time.ZoneOffset;
-import java.time.LocalDate;
-import io.blockdb.base.TimeText;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.output.UsageException;
 import io.blockdb.service.At;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Moment;
 import java.io.IOException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +23,9 @@ import picocli.CommandLine.TypeConversionException;
 public record AtOption(
         boolean isTime, long moment, @Nullable Cut cut) {
     /** In place of a time: the date of today was given. */
-private static final long PRESENT = Long.MAX_VALUE;
+    private static final long PRESENT = Long.MAX_VALUE;
 
-/** Reads the value. */
+    /** Reads the value. */
     public static final class Text implements ITypeConverter<AtOption> {
         @Override
         public AtOption convert(String text) {

@@ -65,8 +65,8 @@ final class CsvRows implements Rows {
     }
 
     /** Appends a comma and a field. */
-private static void append(StringBuilder line, String field) {
-line.append(',');
+    private static void append(StringBuilder line, String field) {
+        line.append(',');
         if (field.chars().anyMatch(c -> c == ',' || c == '"' || c == '\n' || c == '\r')) {
             line.append('"').append(field.replace("\"", "\"\"")).append('"');
         } else {

@@ -1,9 +1,9 @@
 package io.blockdb.cli.output;
 
-import io.blockdb.db.Hits;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.StreamWriteFeature;
+import io.blockdb.db.Hits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -80,8 +80,8 @@ final class JsonRows implements Rows {
         } else if (cell instanceof Long number) {
             generator.writeNumber(number);
         } else if (cell instanceof Hits.Json raw) {
-generator.writeRawValue(raw.text());
-} else if (cell instanceof Boolean flag) {
+            generator.writeRawValue(raw.text());
+        } else if (cell instanceof Boolean flag) {
             generator.writeBoolean(flag);
         } else if (cell instanceof Map<?, ?> fields) {
             generator.writeStartObject();

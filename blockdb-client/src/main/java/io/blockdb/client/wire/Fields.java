@@ -1,9 +1,9 @@
 package io.blockdb.client.wire;
 
-import java.math.BigDecimal;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -43,7 +43,8 @@ public final class Fields {
     /** The fields in their order, with nulls. Every number is a {@code BigDecimal}. */
     Map<String, @Nullable Object> exact() {
         Map<String, @Nullable Object> copy = new LinkedHashMap<>();
-        values.forEach((name, value) -> copy.put((String) name, value instanceof Long whole ? BigDecimal.valueOf(whole) : value));
+        values.forEach((name, value) ->
+                copy.put((String) name, value instanceof Long whole ? BigDecimal.valueOf(whole) : value));
         return Collections.unmodifiableMap(copy);
     }
 

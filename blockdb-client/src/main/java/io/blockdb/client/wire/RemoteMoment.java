@@ -1,10 +1,10 @@
 package io.blockdb.client.wire;
 
-import io.blockdb.db.Hits;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.db.ErasedException;
+import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
@@ -221,7 +221,14 @@ final class RemoteMoment implements Moment {
 
     private static Matches matches(Selection.Page page, List<Matches.Hit> hits, List<Hits.Group> groups) {
         String next = page.cursor();
-        return new Matches(hits, next == null ? null : position(0, next), hits.isEmpty() ? page.count() : hits.size(), page.examined(), page.index(), page.gaps(), groups);
+        return new Matches(
+                hits,
+                next == null ? null : position(0, next),
+                hits.isEmpty() ? page.count() : hits.size(),
+                page.examined(),
+                page.index(),
+                page.gaps(),
+                groups);
     }
 
     private static byte[] position(int seen, String cursor) {

@@ -1,17 +1,17 @@
 package io.blockdb.client.wire;
 
-import java.util.HashMap;
-import java.util.Map;
-import io.blockdb.db.Query;
-import io.blockdb.db.Hits;
 import io.blockdb.base.TableName;
+import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
+import io.blockdb.db.Query;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,20 +43,37 @@ public final class Selection {
             @Nullable Cut cut,
             long count,
             long examined,
-            @Nullable String index, List<Hits.Gap> gaps, List<Hits.Group> groups) {
+            @Nullable String index,
+            List<Hits.Gap> gaps,
+            List<Hits.Group> groups) {
         static Page of(Fields page, List<Entry> entries) throws IOException, MalformedException {
             return of(page, entries, page.number("count", 0));
         }
 
         private static Page of(Fields page, List<Entry> entries, long count) throws IOException, MalformedException {
             return new Page(
-                    entries, page.textOrNull("cursor"), EntryCalls.cut(page), count, page.number("examined", 0), page.textOrNull("index"),
+                    entries,
+                    page.textOrNull("cursor"),
+                    EntryCalls.cut(page),
+                    count,
+                    page.number("examined", 0),
+                    page.textOrNull("index"),
                     page.objectsIfAny("gaps", Page::gap),
-                    page.objectsIfAny("groups", each -> new Hits.Group(each.count("count"), each.object("values").exact(), new byte[0])));
+                    page.objectsIfAny(
+                            "groups",
+                            each -> new Hits.Group(
+                                    each.count("count"), each.object("values").exact(), new byte[0])));
         }
 
         private static Hits.Gap gap(Fields gap) throws IOException {
-            return new Hits.Gap(gap.text("field"), gap.count("missing"), gap.count("unreadable"), gap.textOrNull("key"), gap.textOrNull("value"), gap.truth("unknown"), gap.textOrNull("nearest"));
+            return new Hits.Gap(
+                    gap.text("field"),
+                    gap.count("missing"),
+                    gap.count("unreadable"),
+                    gap.textOrNull("key"),
+                    gap.textOrNull("value"),
+                    gap.truth("unknown"),
+                    gap.textOrNull("nearest"));
         }
     }
 
@@ -87,7 +104,8 @@ public final class Selection {
      */
     public static Selection find(TableName table, Map<String, ?> parameters) {
         Request request = begin("/api/v1/find", table);
-        for (String name : List.of("where", "order", "fields", "group_by", "sum", "min", "max", "scan_limit", "no_index")) {
+        for (String name :
+                List.of("where", "order", "fields", "group_by", "sum", "min", "max", "scan_limit", "no_index")) {
             Object value = parameters.get(name);
             request = request.with(name, "".equals(value) ? null : value);
         }
@@ -97,8 +115,22 @@ public final class Selection {
     /** As {@link #find(TableName, Map)}. The caller takes the chosen fields from the values. */
     static Selection find(Query query) {
         Map<String, Object> parameters = new HashMap<>(Map.of(
-                "where", query.where(), "order", query.order(), "fields", query.isCounting() ? query.fields() : "",
-                "group_by", query.groupBy(), "sum", query.sum(), "min", query.min(), "max", query.max(), "no_index", !query.mayUseIndex()));
+                "where",
+                query.where(),
+                "order",
+                query.order(),
+                "fields",
+                query.isCounting() ? query.fields() : "",
+                "group_by",
+                query.groupBy(),
+                "sum",
+                query.sum(),
+                "min",
+                query.min(),
+                "max",
+                query.max(),
+                "no_index",
+                !query.mayUseIndex()));
         if (query.scanMax() != Query.SCAN_MAX) {
             parameters.put("scan_limit", query.scanMax());
         }
@@ -116,9 +148,7 @@ public final class Selection {
 
     /** Counts entries. The server counts a range for a while, and then returns a cursor to go on with. */
     public Call<Page> count(@Nullable Object at, @Nullable String cursor) {
-        return request(at, cursor)
-                .with("count", true)
-                .reading(page -> Page.of(page, List.of(), page.count("count")));
+        return request(at, cursor).with("count", true).reading(page -> Page.of(page, List.of(), page.count("count")));
     }
 
     private Request request(@Nullable Object at, @Nullable String cursor) {

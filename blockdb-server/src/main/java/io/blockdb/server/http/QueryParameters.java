@@ -1,9 +1,9 @@
 package io.blockdb.server.http;
 
-import io.blockdb.base.Spelling;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.blockdb.base.Spelling;
 import io.blockdb.server.http.json.Problem;
 import io.blockdb.server.http.json.Shown;
 import java.io.IOException;

@@ -102,7 +102,8 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
                         hit.position(),
                         () -> shown(hit.entry().run(), caller)))
                 .toList();
-        return new Matches(hits, found.next(), found.count(), found.examined(), found.index(), found.gaps(), found.groups());
+        return new Matches(
+                hits, found.next(), found.count(), found.examined(), found.index(), found.gaps(), found.groups());
     }
 
     @Override

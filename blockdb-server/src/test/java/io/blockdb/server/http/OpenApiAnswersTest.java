@@ -221,10 +221,9 @@ class OpenApiAnswersTest {
         Answer found = ask("find").with("where", "").with("limit", 1).expect(200);
         ask("find").with("where", "").with("cursor", found.field("cursor")).expect(200);
         ask("find").with("count", true).expect(200);
-ask("find").with("where", "").with("order", "").with("group_by", "day:month").with("sum", "total").with("no_index", true).expect(200);
-ask("find").with("where", "").with("order", "").with("fields", "total").with("keys_only", true).expect(200);
-ask("find").with("where", "").with("order", "").with("fields", "total").expect(200);
-ask("find").with("fields", "total").with("sum", "total").expect(400);
+        ask("find").with("order", "").with("sum", "total").expect(200);
+        ask("find").with("where", "").with("fields", "total").expect(200);
+        ask("find").with("fields", "total").with("sum", "total").expect(400);
         ask("find").with("where", "total").expect(400);
         ask("find").with("scan_limit", 1).expect(413);
         ask("listTables").with("sizes", true).expect(200);

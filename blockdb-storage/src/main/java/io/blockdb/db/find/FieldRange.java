@@ -1,12 +1,7 @@
 package io.blockdb.db.find;
 
-import io.blockdb.base.TimeText;
 import java.math.BigDecimal;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,7 +65,9 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
             in.skipSpace();
             boolean isDay = field.as() == Field.As.TIME && Times.isDate(word);
             return new FieldRange(
-                    field, value, isDay ? Ordered.time(Times.micros(word) + Times.MICROS_OF_DAY) : Ordered.behind(value));
+                    field,
+                    value,
+                    isDay ? Ordered.time(Times.micros(word) + Times.MICROS_OF_DAY) : Ordered.behind(value));
         } catch (NumberFormatException e) {
             in.back(isText ? "" : word);
             throw in.expected(field.as() == Field.As.NUMBER ? "a number" : "a number, true, false or a text in quotes");

@@ -1,6 +1,5 @@
 package io.blockdb.db.find;
 
-import java.util.Objects;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
@@ -12,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +46,8 @@ final class FieldReader {
     private final Sink sink;
     private final IntConsumer work;
     private final boolean plainTimes;
-private int tokens;
-private @Nullable JsonParser current;
+    private int tokens;
+    private @Nullable JsonParser current;
 
     /** Receives the values of fields. */
     @FunctionalInterface
@@ -102,7 +102,7 @@ private @Nullable JsonParser current;
         }
         tokens = 0;
         try (JsonParser json = parser(value)) {
-current = json;
+            current = json;
             json.nextToken();
             read(json, root);
             return json.nextToken() == null;
@@ -167,9 +167,9 @@ current = json;
                 }
             }
         }
-}
+    }
 
-private byte @Nullable [] encode(JsonParser json, JsonToken token, Field.As as) throws IOException {
+    private byte @Nullable [] encode(JsonParser json, JsonToken token, Field.As as) throws IOException {
         try {
             return switch (token) {
                 case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> as == Field.As.TIME ? null : number(json);

@@ -93,7 +93,8 @@ public record Outputs(List<Column> columns) {
             throw new IllegalArgumentException("'" + field + "': times have no sum");
         }
         if (role == Role.SHOW && field.as() != Field.As.VALUE) {
-            throw new IllegalArgumentException("'" + field + "': a field is shown as it is stored, so leave out its type");
+            throw new IllegalArgumentException(
+                    "'" + field + "': a field is shown as it is stored, so leave out its type");
         }
         for (Period period : Period.values()) {
             if (role == Role.GROUP && field.as() != Field.As.NUMBER && in.take(period.suffix())) {

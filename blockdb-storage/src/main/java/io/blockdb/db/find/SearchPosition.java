@@ -19,7 +19,7 @@ public final class SearchPosition {
     private static final byte OF_INDEX = 1;
     private static final byte OF_ORDER = 2;
     static final byte OF_GROUPS = 3;
-private static final int INDEX_HEAD = 1 + Long.BYTES;
+    private static final int INDEX_HEAD = 1 + Long.BYTES;
 
     private SearchPosition() {}
 

@@ -210,7 +210,8 @@ public final class Survey {
 
     private static boolean lacks(Hits part, String field) {
         return part.examined() == 0
-                || part.gaps().stream().anyMatch(gap -> gap.unknown() && gap.field().equals(field));
+                || part.gaps().stream()
+                        .anyMatch(gap -> gap.unknown() && gap.field().equals(field));
     }
 
     private static Gap both(Gap a, Gap b) {

@@ -144,7 +144,9 @@ public final class Totals {
             String time = TimeText.of(Times.micros(text));
             Outputs.Period period = column.period();
             // The year may have a sign and more digits.
-            return period == null ? time : time.substring(0, time.indexOf('T') - Outputs.Period.DAY.length + period.length);
+            return period == null
+                    ? time
+                    : time.substring(0, time.indexOf('T') - Outputs.Period.DAY.length + period.length);
         }
         return encoded[0] == Ordered.BOOLEAN ? (Object) Boolean.valueOf(text) : text;
     }

@@ -153,8 +153,9 @@ final class Words {
     String word() {
         int begin = at;
         while (at < text.length() && !Character.isWhitespace(text.charAt(at)) && ",)".indexOf(text.charAt(at)) < 0) {
- at++; }
- return text.substring(begin, at);
+            at++;
+        }
+        return text.substring(begin, at);
     }
 
     /** Goes back by the length of a word that was just read. */

@@ -120,13 +120,7 @@ public final class FieldIndex implements AutoCloseable {
     private volatile LedgerPoint reached;
     private volatile boolean stopping;
 
-    private FieldIndex(
-            Path root,
-            Options options,
-            Index keys,
-            Ledger ledger,
-            Version version,
-            long storedAtOpen)
+    private FieldIndex(Path root, Options options, Index keys, Ledger ledger, Version version, long storedAtOpen)
             throws IOException {
         this.fileSystem = options.environment().fileSystem();
         this.root = root;
@@ -165,7 +159,9 @@ public final class FieldIndex implements AutoCloseable {
      * @param besideWriter whether another process writes. Its index may have more blocks than this ledger shows
      * @param hasTimes whether a field is read as a time
      */
-    public static FieldIndex open(Path root, Options options, Index keys, Ledger ledger, boolean besideWriter, boolean hasTimes) throws IOException {
+    public static FieldIndex open(
+            Path root, Options options, Index keys, Ledger ledger, boolean besideWriter, boolean hasTimes)
+            throws IOException {
         FieldIndexFiles disk = new FieldIndexFiles(options.environment().fileSystem(), root, hasTimes);
         Version stored = disk.stored();
         Version found = disk.usable(stored, ledger, besideWriter);

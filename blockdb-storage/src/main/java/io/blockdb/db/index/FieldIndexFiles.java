@@ -53,7 +53,7 @@ final class FieldIndexFiles {
         this.root = root;
         this.directory = Objects.requireNonNull(SstableFormat.path(root, 1).getParent());
         this.salted = fileSystem.exists(root.resolve(SALTED));
-this.outdated = hasTimes && !fileSystem.exists(directory.resolve(VERSION_2));
+        this.outdated = hasTimes && !fileSystem.exists(directory.resolve(VERSION_2));
     }
 
     /** The index as its manifest describes it; empty if that is missing or damaged. */
@@ -98,11 +98,13 @@ this.outdated = hasTimes && !fileSystem.exists(directory.resolve(VERSION_2));
         }
         Set<String> known = new HashSet<>();
         known.add(Manifest.FILE_NAME);
-known.add(VERSION_2);
+        known.add(VERSION_2);
         version.files().forEach(file -> known.add(SstableFormat.fileName(file.fileNumber())));
         for (String name : fileSystem.list(directory)) {
             if (!known.contains(name)) {
-                delete(directory.resolve(name)); } }
+                delete(directory.resolve(name));
+            }
+        }
         if (outdated) {
             fileSystem.create(directory.resolve(VERSION_2)).close();
             fileSystem.syncDirectory(directory);

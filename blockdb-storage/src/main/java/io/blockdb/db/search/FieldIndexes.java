@@ -1,7 +1,5 @@
 package io.blockdb.db.search;
 
-import io.blockdb.db.find.SortField;
-import io.blockdb.db.find.IndexKeys;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
@@ -12,7 +10,9 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.find.Claims;
 import io.blockdb.db.find.Criteria;
+import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.IndexRange;
+import io.blockdb.db.find.SortField;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.FieldIndex;
@@ -280,7 +280,8 @@ public final class FieldIndexes implements AutoCloseable {
                 options,
                 state.index(),
                 ledger,
-                options.readOnly() && data.writer() != null, IndexKeys.hasTimes(SortField.parse(entry.fields())));
+                options.readOnly() && data.writer() != null,
+                IndexKeys.hasTimes(SortField.parse(entry.fields())));
         if (entry.unique() && index.reached().isGenesis()) {
             // The table had no entries before the declaration.
             index.reach(ledger.pointAt(ledger.bodyOfSequence(sequence).header().height()));

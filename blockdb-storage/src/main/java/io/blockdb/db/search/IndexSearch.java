@@ -1,6 +1,5 @@
 package io.blockdb.db.search;
 
-import java.util.function.Predicate;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Revision;
 import io.blockdb.db.find.Criteria;
@@ -13,6 +12,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +34,7 @@ final class IndexSearch {
     private final SearchBudget budget;
     private final Matcher matcher;
     private final FirstHits page;
-private final Predicate<byte[]> skipped;
+    private final Predicate<byte[]> skipped;
 
     /** For the sequence of an entry with several keys, the hash of the key at which it counts. */
     private final Map<Long, Integer> remembered = new HashMap<>();
@@ -47,8 +47,13 @@ private final Predicate<byte[]> skipped;
     private long count;
 
     /** @param skipped whether a key is left out */
-IndexSearch(Criteria query, FieldIndexes.Choice choice, Matcher matcher, SearchBudget budget, Predicate<byte[]> skipped) {
-this.skipped = skipped;
+    IndexSearch(
+            Criteria query,
+            FieldIndexes.Choice choice,
+            Matcher matcher,
+            SearchBudget budget,
+            Predicate<byte[]> skipped) {
+        this.skipped = skipped;
         this.query = query;
         this.index = choice.index();
         this.range = choice.range();
@@ -101,14 +106,16 @@ this.skipped = skipped;
     private boolean visit(IndexWalk walk, boolean unknown, boolean whole, Detour detour) throws IOException {
         Revision found = walk.read();
         byte[] value = found.value();
-        if (value == null || skipped.test(found.key())) { detour.add(1);
+        if (value == null || skipped.test(found.key())) {
+            detour.add(1);
             return true;
         }
         boolean several = walk.isOneOfSeveral();
         boolean first = !several || (unknown && remembered.size() < REMEMBERED_MAX);
         boolean exact = range.exact() && walk.isComplete();
-        boolean vouched = exact && !query.needsValues() && (inOrder || query.sortFields().isEmpty());
-byte[] place = vouched ? new byte[0] : matcher.place(value);
+        boolean vouched =
+                exact && !query.needsValues() && (inOrder || query.sortFields().isEmpty());
+        byte[] place = vouched ? new byte[0] : matcher.place(value);
         byte[] wanted = place == null ? null : walk.indexKey();
         if (place != null && inOrder && !exact) {
             // An array counts by the first fitting element.
@@ -122,9 +129,9 @@ byte[] place = vouched ? new byte[0] : matcher.place(value);
         }
         if (first || (unknown && here)) {
             budget.examine(value.length);
-if (!vouched) {
-matcher.survey(found.key(), value, place != null);
-}
+            if (!vouched) {
+                matcher.survey(found.key(), value, place != null);
+            }
         } else {
             detour.add(Detour.ofEntry(value.length));
         }
@@ -133,7 +140,8 @@ matcher.survey(found.key(), value, place != null);
 
     private boolean take(Revision found, byte[] place, byte[] indexKey) {
         if (query.isCounting()) {
-matcher.total(); count++;
+            matcher.total();
+            count++;
             return true;
         }
         if (query.sortFields().isEmpty()) {

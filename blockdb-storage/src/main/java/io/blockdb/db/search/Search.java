@@ -1,7 +1,5 @@
 package io.blockdb.db.search;
 
-import java.util.NavigableMap;
-import java.util.Map;
 import io.blockdb.db.Hits;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
@@ -15,6 +13,8 @@ import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.View;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +29,7 @@ public final class Search {
     private final Criteria query;
     private final SearchBudget budget;
     private final Matcher matcher;
-private final NavigableMap<byte[], View> replaced;
+    private final NavigableMap<byte[], View> replaced;
 
     /** The index that was tried last, or null. */
     private @Nullable Choice choice;
@@ -38,7 +38,8 @@ private final NavigableMap<byte[], View> replaced;
      * @param goingOn called regularly; an exception ends the search
      * @param replaced keys that are read in other views. Only for a query that lists no entries
      */
-    public Search(View view, FieldIndexes indexes, Criteria query, Runnable goingOn, NavigableMap<byte[], View> replaced) {
+    public Search(
+            View view, FieldIndexes indexes, Criteria query, Runnable goingOn, NavigableMap<byte[], View> replaced) {
         this.replaced = replaced;
         this.view = view;
         this.indexes = indexes;
@@ -102,7 +103,7 @@ private final NavigableMap<byte[], View> replaced;
                 return null;
             }
             beginAgain();
-return new IndexSearch(query, chosen, matcher, budget, replaced::containsKey).run(view, detour);
+            return new IndexSearch(query, chosen, matcher, budget, replaced::containsKey).run(view, detour);
         } catch (Detour.TooLong e) {
             indexes.wake();
         } catch (SearchLimitException e) {
@@ -118,7 +119,8 @@ return new IndexSearch(query, chosen, matcher, budget, replaced::containsKey).ru
                 return fromIndex(false);
             }
         }
-        if (chosen != null) { beginAgain();
+        if (chosen != null) {
+            beginAgain();
         }
         return null;
     }
@@ -161,7 +163,8 @@ return new IndexSearch(query, chosen, matcher, budget, replaced::containsKey).ru
                     continue;
                 }
                 if (query.isCounting()) {
-matcher.total(); count++;
+                    matcher.total();
+                    count++;
                 } else if (order != null) {
                     page.add(found, order.position(found, value));
                 } else if (!followsKeys()) {

@@ -1,11 +1,11 @@
 package io.blockdb.db.find;
 
-import io.blockdb.base.TableName;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -22,7 +22,9 @@ class MatcherTest {
             + " \"lines\": [{\"sku\": \"x1\", \"count\": 2}, {\"sku\": \"y2\", \"count\": 9}]}";
 
     private static Matcher matcher(String where, List<SortField> order) {
-        return new Matcher(new Criteria(TableName.DEFAULT, Where.parse(where), order, Outputs.NONE, 1, 1, false, true, null, null), done -> {});
+        return new Matcher(
+                new Criteria(TableName.DEFAULT, Where.parse(where), order, Outputs.NONE, 1, 1, false, true, null, null),
+                done -> {});
     }
 
     private static boolean matches(String where, String json) {
@@ -45,7 +47,12 @@ class MatcherTest {
                 "date:time >= '2026-03-05T09:00:00Z' and date:time < '2026-03-05T09:00:01Z'",
                 "amount:number > 99",
                 "total:number > 99",
-                "tags = 'eu'", "tags != 'us'", "tags in ('eu') or missing = 1", "tags = 'eu' and tags contains 'ew'", "not(total<>1200.5)", "date:time = 2026-03-05",
+                "tags = 'eu'",
+                "tags != 'us'",
+                "tags in ('eu') or missing = 1",
+                "tags = 'eu' and tags contains 'ew'",
+                "not(total<>1200.5)",
+                "date:time = 2026-03-05",
                 "lines.sku = 'y2' and lines.count = 2",
                 "\"a.b\" = 1",
                 "'customer'.\"id\" = 17",
@@ -64,7 +71,11 @@ class MatcherTest {
                 "customer = 17",
                 "Customer.id = 17",
                 "total < '2'",
-                "note = false", "not note = false", "amount != 1", "tags != 'eu'", "(lines.count > 2) and (lines.count < 9 and paid = false)",
+                "note = false",
+                "not note = false",
+                "amount != 1",
+                "tags != 'eu'",
+                "(lines.count > 2) and (lines.count < 9 and paid = false)",
                 "note >= 0",
                 "missing = 1",
                 "amount > 99",
@@ -81,7 +92,9 @@ class MatcherTest {
 
     @Test
     void fieldsMayHaveTheNamesOfOperators() {
-        assertTrue(matches("not starts with 'a' and or = 1 and in.not = 2 and not >= 'a'", "{\"not\":\"ab\",\"or\":1,\"in\":{\"not\":2}}"));
+        assertTrue(matches(
+                "not starts with 'a' and or = 1 and in.not = 2 and not >= 'a'",
+                "{\"not\":\"ab\",\"or\":1,\"in\":{\"not\":2}}"));
     }
 
     @Test
@@ -108,8 +121,8 @@ class MatcherTest {
                 "customer.id | expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 12, found the end",
                 "customer.id is 17 | expected =, !=, <, <=, >, >=, 'in', 'contains' or 'starts with' at character 13, found 'is 17'",
                 "total >= 12,400 | expected 'and', 'or' or the end at character 12, found ',400'",
-"(a = 1 or b = 2 | expected 'and', 'or' or ) at character 16, found the end",
-"a in 1 | expected a list of values in parentheses at character 6, found '1'",
+                "(a = 1 or b = 2 | expected 'and', 'or' or ) at character 16, found the end",
+                "a in 1 | expected a list of values in parentheses at character 6, found '1'",
                 "city = Basel | expected a number, true, false or a text in quotes at character 8, found 'Basel'",
                 "city = 'Basel | expected a closing ' for the text at character 8, found ''Basel'",
                 "total:number = '1 EUR' | expected a number at character 23, found the end",

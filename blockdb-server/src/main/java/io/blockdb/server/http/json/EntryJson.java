@@ -80,12 +80,12 @@ public final class EntryJson {
         byte[] key = entry.revision().key();
         byte[] value = entry.revision().value();
         ByteText shown = wanted.able(key, value);
-bytes(json, "key", key, shown);
+        bytes(json, "key", key, shown);
         bytes(json, "value", value, shown);
         json.writeStringField("encoding", shown.label());
         origin(json, entry);
         rest(json, entry);
-return key.length + (value == null ? 0L : value.length);
+        return key.length + (value == null ? 0L : value.length);
     }
 
     /** Writes a key of a listing without its value. Returns its length. */

@@ -1,6 +1,5 @@
 package io.blockdb.server.http.routes;
 
-import io.blockdb.server.http.json.FoundJson;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Query;
 import io.blockdb.server.http.Access;
@@ -10,6 +9,7 @@ import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.json.ByteText;
 import io.blockdb.server.http.json.EntryJson;
+import io.blockdb.server.http.json.FoundJson;
 import io.blockdb.server.http.json.Problem;
 import io.blockdb.server.http.json.Shown;
 import io.blockdb.server.ledgers.Target;
@@ -46,7 +46,7 @@ record FindResource(Targets targets, Reading reading, Duration timeout) {
         reading.page(ctx, target, page -> {
             RequestMemory.of(ctx).awaitTurn();
             Detail needed = detail == Detail.KEY && !query.fields().isEmpty() ? Detail.VALUE : detail;
-Matches found = search(page.moment(), query.after(page.position()), needed, deadline);
+            Matches found = search(page.moment(), query.after(page.position()), needed, deadline);
             Replies.large(ctx, json -> {
                 json.writeStringField("table", query.table().toString());
                 page.writeHead(json);
@@ -76,7 +76,8 @@ Matches found = search(page.moment(), query.after(page.position()), needed, dead
         query = read("min", ctx.queryParam("min"), query::min);
         query = read("max", ctx.queryParam("max"), query::max);
         if (query.isGrouped() && !query.order().isBlank()) {
-            throw Problem.invalid("order cannot be combined with group_by, sum, min or max: groups come in the order of their values");
+            throw Problem.invalid(
+                    "order cannot be combined with group_by, sum, min or max: groups come in the order of their values");
         }
         query = Asked.truth(ctx, "no_index") ? query.withoutIndex() : query;
         return Asked.truth(ctx, "count") ? query.counting() : query;

@@ -1,7 +1,5 @@
 package io.blockdb.server.http.routes;
 
-import java.time.ZoneOffset;
-import java.time.LocalDate;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.server.config.ServerConfig;
@@ -24,6 +22,8 @@ import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import java.io.IOException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

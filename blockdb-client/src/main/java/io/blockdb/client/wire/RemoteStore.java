@@ -66,7 +66,7 @@ public final class RemoteStore implements Store {
             List<Write> writes = writes(batch);
             byte[] id = batch.requestId();
             String key = id == null ? null : new String(id, StandardCharsets.US_ASCII);
-            return refusing(writer.send(errand(), Writer.call(writes), writes, key))
+            return refusing(writer.send(errand(), Writer.call(writes, false), writes, key))
                     .thenApplyAsync(written -> written, answers);
         });
     }

@@ -1,7 +1,9 @@
 package io.blockdb.server.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
@@ -13,11 +15,14 @@ import io.blockdb.server.security.tls.Identity;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests who may do what over the Redis protocol, with the principals of the database. */
@@ -117,6 +122,27 @@ class RedisSecurityTest {
         try (RedisFixture server = start(Map.of());
                 RespClient client = server.connect()) {
             assertEquals("+OK :0", client.say("AUTH " + token, "EXISTS" + " key".repeat(20)));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    @Timeout(60)
+    void aLoginEndsWithItsToken() throws IOException {
+        String brief;
+        try (BlockDb db = BlockDb.open(temp.resolve("data"), Options.defaults())) {
+            Principal guest = add(db, "guest", Grant.of(Role.READER));
+            brief = db.principals()
+                    .createToken(guest.id(), "", db.expiryAfter(Duration.ofSeconds(5)), "")
+                    .text()
+                    .reveal();
+        }
+        try (RedisFixture server = start(Map.of());
+                RespClient client = server.connect()) {
+            assumeTrue(client.ask("AUTH", brief).equals("+OK"), "the token has expired before the server started");
+            while (!client.ask("GET", "a").equals(MISSING)) {
+                assertFalse(Thread.interrupted(), "the client is still admitted");
+            }
         }
     }
 

@@ -133,7 +133,7 @@ final class IndexSearch {
                 matcher.survey(found.key(), value, place != null);
             }
         } else {
-            detour.add(Detour.ofEntry(value.length));
+            detour.add(SearchBudget.workOfEntry(value.length));
         }
         return place == null || !here || take(found, place, walk.indexKey());
     }

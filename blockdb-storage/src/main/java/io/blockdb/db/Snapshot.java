@@ -1,12 +1,17 @@
 package io.blockdb.db;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.Search;
 import io.blockdb.db.state.View;
 import io.blockdb.db.state.Views;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -102,7 +107,20 @@ public final class Snapshot {
      * @param goingOn called regularly; an exception that it throws ends the search
      */
     public Hits search(Query query, Runnable goingOn) throws IOException {
-        return new Search(view, indexes, query.criteria(), goingOn).run();
+        return search(query, goingOn, Map.of());
+    }
+
+    /**
+     * As {@link #search(Query, Runnable)}, for a query that lists no entries.
+     *
+     * @param replaced keys that count as they are in other snapshots
+     * @hidden
+     */
+    @Internal
+    public Hits search(Query query, Runnable goingOn, Map<byte[], Snapshot> replaced) throws IOException {
+        NavigableMap<byte[], View> views = new TreeMap<>(Arrays::compareUnsigned);
+        replaced.forEach((key, other) -> views.put(key, other.view));
+        return new Search(view, indexes, query.criteria(), goingOn, views).run();
     }
 
     /**

@@ -3,6 +3,7 @@ package io.blockdb.client.wire;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -36,6 +37,14 @@ public final class Fields {
                 copy.put((String) name, value instanceof Map<?, ?> nested ? new Fields(nested).asMap() : value);
             }
         });
+        return Collections.unmodifiableMap(copy);
+    }
+
+    /** The fields in their order, with nulls. Every number is a {@code BigDecimal}. */
+    Map<String, @Nullable Object> exact() {
+        Map<String, @Nullable Object> copy = new LinkedHashMap<>();
+        values.forEach((name, value) ->
+                copy.put((String) name, value instanceof Long whole ? BigDecimal.valueOf(whole) : value));
         return Collections.unmodifiableMap(copy);
     }
 

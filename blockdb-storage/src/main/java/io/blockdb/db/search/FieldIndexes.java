@@ -10,7 +10,9 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.find.Claims;
 import io.blockdb.db.find.Criteria;
+import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.IndexRange;
+import io.blockdb.db.find.SortField;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.FieldIndex;
@@ -274,12 +276,12 @@ public final class FieldIndexes implements AutoCloseable {
     private DeclaredIndex open(IndexesTable.Entry entry, long sequence) throws IOException {
         Ledger ledger = state.ledger();
         FieldIndex index = FieldIndex.open(
-                options.environment().fileSystem(),
                 directory.resolve(Long.toString(sequence)),
                 options,
                 state.index(),
                 ledger,
-                options.readOnly() && data.writer() != null);
+                options.readOnly() && data.writer() != null,
+                IndexKeys.hasTimes(SortField.parse(entry.fields())));
         if (entry.unique() && index.reached().isGenesis()) {
             // The table had no entries before the declaration.
             index.reach(ledger.pointAt(ledger.bodyOfSequence(sequence).header().height()));

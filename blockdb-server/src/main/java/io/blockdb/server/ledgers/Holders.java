@@ -49,7 +49,7 @@ public final class Holders {
 
     Holders(Node node) {
         this.shards = node.shards();
-        this.members = shards == null ? null : shards.offer(Http.class, READ_PATIENCE, shard -> this::answer);
+        this.members = shards == null ? null : shards.offer(Http.class, READ_PATIENCE, shard -> new Answering());
     }
 
     /** Sets what answers the other members. Returns false if none will ask, because every member holds everything. */
@@ -58,15 +58,19 @@ public final class Holders {
         return shards != null;
     }
 
-    private Reply answer(byte[] request) throws IOException {
-        Http server = own;
-        if (server == null) {
-            throw new NotServedException("the member takes no requests now");
-        }
-        try {
-            return server.exchange(request);
-        } catch (UnavailableException e) {
-            throw new NotServedException(String.valueOf(e.getMessage()));
+    /** Answers the other members. It is a class of its own, so that a single server loads nothing of Raft. */
+    private final class Answering implements Http {
+        @Override
+        public Reply exchange(byte[] request) throws IOException {
+            Http server = own;
+            if (server == null) {
+                throw new NotServedException("the member takes no requests now");
+            }
+            try {
+                return server.exchange(request);
+            } catch (UnavailableException e) {
+                throw new NotServedException(String.valueOf(e.getMessage()));
+            }
         }
     }
 

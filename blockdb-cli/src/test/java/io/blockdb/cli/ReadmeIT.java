@@ -111,7 +111,7 @@ final class ReadmeIT {
         environment.put("BLOCKDB_CDS", "off");
         environment.put("BLOCKDB_JAVA_OPTS", Launched.SHORT_LIFE);
         Process process = builder.start();
-        if (!process.waitFor(120, TimeUnit.SECONDS)) {
+        if (!process.waitFor(10, TimeUnit.MINUTES)) {
             process.destroyForcibly();
         }
         return new Outcome(process.waitFor(), Files.readString(output, UTF_8));

@@ -595,7 +595,8 @@
     <profile>
       <id>lint</id>
       <properties>
-        <blockdb.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:AssignmentExpression:OFF -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:StringSplitter:OFF</blockdb.errorprone>
+        <!-- InvalidBlockTag does not know @hidden, and doclint checks the tags anyway. -->
+        <blockdb.errorprone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-.* -Xep:ArrayRecordComponent:OFF -Xep:InvalidBlockTag:OFF -Xep:AssignmentExpression:OFF -Xep:CanIgnoreReturnValueSuggester:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StatementSwitchToExpressionSwitch:OFF -Xep:StringSplitter:OFF</blockdb.errorprone>
         <!-- Picocli sets these fields before a command runs. -->
         <blockdb.nullaway>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.blockdb -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Mixin,picocli.CommandLine.ArgGroup,picocli.CommandLine.ParentCommand</blockdb.nullaway>
       </properties>

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implements Moment {
     /** Makes a read at a cut that a client has chosen. */
-    static <T extends @Nullable Object> T existing(Task<T> read) throws IOException {
+    static <T> T existing(Task<T> read) throws IOException {
         try {
             return read.run();
         } catch (IllegalArgumentException e) {
@@ -81,7 +82,7 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
     @Override
     public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
         TableName checked = ofClients(table);
-        Reads.Found found = CutMoment.<Reads.@Nullable Found>existing(() -> reads.find(checked, key, cut));
+        Reads.Found found = existing(() -> Optional.ofNullable(reads.find(checked, key, cut))).orElse(null);
         return found == null ? null : entry(table, found.row(), found.block(), detail);
     }
 

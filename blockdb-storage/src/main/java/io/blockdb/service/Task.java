@@ -37,6 +37,11 @@ public interface Task<T extends @Nullable Object> {
         }
     }
 
+    /** As {@link #start}, in an executor. */
+    static <T extends @Nullable Object> CompletableFuture<T> startIn(Executor threads, Task<CompletableFuture<T>> task) {
+        return CompletableFuture.completedFuture(task).thenComposeAsync(Task::start, threads);
+    }
+
     /** Starts work after a future: at once if that is done, and otherwise in an executor. */
     static <T extends @Nullable Object> CompletableFuture<T> after(
             CompletableFuture<?> first, Executor threads, Task<CompletableFuture<T>> task) {

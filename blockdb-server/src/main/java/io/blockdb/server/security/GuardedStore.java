@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +98,7 @@ public final class GuardedStore implements HostedStore {
         for (Operation operation : batch.operations()) {
             TableName table =
                     operation instanceof Operation.Put put ? put.table() : ((Operation.Delete) operation).table();
-            if (!table.equals(checked)) {
+            if (!Objects.equals(table, checked)) {
                 caller.requireWrite(table);
                 reads &= caller.mayRead(table);
                 checked = table;

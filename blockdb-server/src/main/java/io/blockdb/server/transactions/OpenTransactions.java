@@ -136,10 +136,8 @@ public final class OpenTransactions implements AutoCloseable {
         random.nextBytes(bytes);
         String id = node.nodeId() + "~" + HexFormat.of().formatHex(bytes);
         long openings = node.openings();
-        return Task.later(
-                        threads,
-                        () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
-                .thenCompose(begun -> begun)
+        return Task.startIn(threads, () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
+                
                 .thenApply(begun -> {
                     try {
                         if (open.size() >= OPEN_MAX) {
@@ -249,8 +247,8 @@ public final class OpenTransactions implements AutoCloseable {
 
     /** Commits a transaction. A repeated commit gets the same answer. */
     public CompletableFuture<End> commit(Guard guard, String id) {
-        return Task.later(threads, () -> {
-                    if (open(guard, id) != null) {
+        return Task.startIn(threads, () -> {
+ if (open(guard, id) != null) {
                         return commit(enter(guard, id, true));
                     }
                     End end = end(guard, id);
@@ -259,7 +257,7 @@ public final class OpenTransactions implements AutoCloseable {
                     }
                     return CompletableFuture.completedFuture(end);
                 })
-                .thenCompose(committed -> committed);
+                ;
     }
 
     private CompletableFuture<End> commit(OpenTransaction held) throws IOException {

@@ -36,7 +36,7 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures receipts under an existing checkpoint: for random entries of all blocks, and for blocks that were requested
- * recently. It is in this package because the class that creates receipts is not public.
+ * recently. It is in this package because the state of an engine is not public.
  *
  * <p>Only some blocks have the given number of entries, so that these have a million entries in total. All others have
  * one entry, because writing a million blocks with a thousand entries would take hours.
@@ -95,11 +95,14 @@ public class ReceiptBenchmark {
         Engine engine = database.engine();
         engine.sync();
         SigningKey signingKey = SigningKey.of(new byte[SigningKey.SEED_LENGTH]);
-        Origin origin = new Origin(Origin.DEFAULT_NAME, engine.ledger().ledgerId());
+        Origin origin = new Origin(Origin.DEFAULT_NAME, engine.state().ledger().ledgerId());
         Checkpoint checkpoint = Checkpoint.sign(
-                origin, engine.ledger().tree().size(), engine.ledger().tree().root(), List.of(signingKey));
+                origin,
+                engine.state().ledger().tree().size(),
+                engine.state().ledger().tree().root(),
+                List.of(signingKey));
         CheckpointVerifier verifier = new CheckpointVerifier(List.of(Signer.of(signingKey.verifierKey(origin))), 1);
-        Receipts receipts = new Receipts(new EngineLedger(engine));
+        Receipts receipts = new Receipts(engine.state());
         setting = new Setting(database, receipts, checkpoint, verifier);
         for (int i = 0; i < RECEIPTS_TO_VERIFY; i++) {
             received.add(receipts.of(any(firstSequences.size()), checkpoint).toJson());

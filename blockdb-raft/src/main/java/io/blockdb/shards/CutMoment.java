@@ -82,7 +82,8 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
     @Override
     public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
         TableName checked = ofClients(table);
-        Reads.Found found = existing(() -> Optional.ofNullable(reads.find(checked, key, cut))).orElse(null);
+        Reads.Found found = existing(() -> Optional.ofNullable(reads.find(checked, key, cut)))
+                .orElse(null);
         return found == null ? null : entry(table, found.row(), found.block(), detail);
     }
 

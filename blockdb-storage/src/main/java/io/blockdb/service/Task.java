@@ -38,7 +38,8 @@ public interface Task<T extends @Nullable Object> {
     }
 
     /** As {@link #start}, in an executor. */
-    static <T extends @Nullable Object> CompletableFuture<T> startIn(Executor threads, Task<CompletableFuture<T>> task) {
+    static <T extends @Nullable Object> CompletableFuture<T> startIn(
+            Executor threads, Task<CompletableFuture<T>> task) {
         return CompletableFuture.completedFuture(task).thenComposeAsync(Task::start, threads);
     }
 

@@ -136,8 +136,9 @@ public final class OpenTransactions implements AutoCloseable {
         random.nextBytes(bytes);
         String id = node.nodeId() + "~" + HexFormat.of().formatHex(bytes);
         long openings = node.openings();
-        return Task.startIn(threads, () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
-                
+        return Task.startIn(
+                        threads,
+                        () -> guard.store().beginGuarded(new Tx.Options(id, "", readOnly, Consistency.LINEARIZABLE)))
                 .thenApply(begun -> {
                     try {
                         if (open.size() >= OPEN_MAX) {
@@ -248,16 +249,15 @@ public final class OpenTransactions implements AutoCloseable {
     /** Commits a transaction. A repeated commit gets the same answer. */
     public CompletableFuture<End> commit(Guard guard, String id) {
         return Task.startIn(threads, () -> {
- if (open(guard, id) != null) {
-                        return commit(enter(guard, id, true));
-                    }
-                    End end = end(guard, id);
-                    if (!end.committed()) {
-                        throw end.refusal();
-                    }
-                    return CompletableFuture.completedFuture(end);
-                })
-                ;
+            if (open(guard, id) != null) {
+                return commit(enter(guard, id, true));
+            }
+            End end = end(guard, id);
+            if (!end.committed()) {
+                throw end.refusal();
+            }
+            return CompletableFuture.completedFuture(end);
+        });
     }
 
     private CompletableFuture<End> commit(OpenTransaction held) throws IOException {

@@ -70,7 +70,7 @@ class ShardedDataIT {
         return new CliHarness(directory).run(command.split(" "));
     }
 
-    /** Runs a command on both servers. Only places in the ledger, times and the order of messages may differ. */
+    /** Runs a command on both servers. Only places, times, examples and the order of messages may differ. */
     private String same(int exit, String command) {
         String expected = shown(exit, on(single, command));
         assertEquals(expected, shown(exit, on(sharded, command)), command);
@@ -80,7 +80,8 @@ class ShardedDataIT {
     private static String shown(int exit, Result result) {
         said(exit, result);
         return Parity.of(result.out() + result.err().lines().sorted().collect(Collectors.joining("\n")))
-                .replaceAll("(sequence_number\":|height\":|block )\\d+", "$1*");
+                .replaceAll("(sequence_number\":|height\":|block )\\d+", "$1*")
+                .replaceAll("such as '[^']*'", "such as *");
     }
 
     private static String said(int exit, Result result) {

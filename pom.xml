@@ -56,11 +56,13 @@
     <archunit.version>1.5.0</archunit.version>
     <chronicle-bytes.version>2026.4</chronicle-bytes.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <grpc.version>1.85.1</grpc.version>
     <h2-mvstore.version>2.4.240</h2-mvstore.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.22.4</jackson.version>
     <javalin.version>7.2.3</javalin.version>
     <jedis.version>8.0.2</jedis.version>
+    <jetty.version>12.1.15</jetty.version>
     <jline.version>4.5.0</jline.version>
     <jmh.version>1.37</jmh.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -73,6 +75,7 @@
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
+    <protobuf.version>4.36.2</protobuf.version>
     <rocksdbjni.version>11.8.1</rocksdbjni.version>
     <slf4j.version>2.0.20</slf4j.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
@@ -116,6 +119,34 @@
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-bom</artifactId>
+        <version>${protobuf.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.grpc</groupId>
+        <artifactId>grpc-bom</artifactId>
+        <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty</groupId>
+        <artifactId>jetty-bom</artifactId>
+        <version>${jetty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.eclipse.jetty.ee10</groupId>
+        <artifactId>jetty-ee10-bom</artifactId>
+        <version>${jetty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -447,6 +478,12 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-assembly-plugin</artifactId>
           <version>3.8.0</version>
+        </plugin>
+        <!-- Later versions need a newer Maven than Debian 12 has. -->
+        <plugin>
+          <groupId>io.github.ascopes</groupId>
+          <artifactId>protobuf-maven-plugin</artifactId>
+          <version>3.10.3</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>

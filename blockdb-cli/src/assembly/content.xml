@@ -50,6 +50,12 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <directory>../blockdb-server/src/main/proto/blockdb</directory>
+      <outputDirectory>share/proto/blockdb</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>../deploy</directory>
       <outputDirectory>deploy</outputDirectory>
       <fileMode>0644</fileMode>

@@ -1,5 +1,15 @@
 package io.blockdb.bench;
 
+import io.blockdb.bench.load.ClusterEntries;
+import io.blockdb.bench.load.ClusterKind;
+import io.blockdb.bench.load.ClusterLoad;
+import io.blockdb.bench.load.ClusterMeasurement;
+import io.blockdb.bench.load.ClusterMembers;
+import io.blockdb.bench.load.ClusterStep;
+import io.blockdb.bench.load.ClusterWork;
+import io.blockdb.bench.load.Directories;
+import io.blockdb.bench.load.FollowerReturn;
+import io.blockdb.bench.load.LeaderKill;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -111,8 +121,9 @@ final class ClusterCompare implements Callable<Integer> {
         Directories.fresh(directory);
         Machine machine = Machine.here(directory);
         boolean complete;
-        try (ClusterMembers first = new ClusterMembers(ClusterKind.ETCD, rival, directory, port);
-                ClusterMembers second = new ClusterMembers(ClusterKind.BLOCKDB, blockdb.toString(), directory, port)) {
+        try (ClusterMembers first = new ClusterMembers(ClusterKind.ETCD, ClusterKind.MEMBERS, rival, directory, port);
+                ClusterMembers second = new ClusterMembers(
+                        ClusterKind.BLOCKDB, ClusterKind.MEMBERS, blockdb.toString(), directory, port)) {
             List<ClusterMembers> both = List.of(first, second);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> both.forEach(ClusterCompare::stop)));
             complete = compare(both);

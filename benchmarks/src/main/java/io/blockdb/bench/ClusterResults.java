@@ -1,5 +1,7 @@
 package io.blockdb.bench;
 
+import io.blockdb.bench.load.ClusterMeasurement;
+import io.blockdb.bench.load.FollowerReturn;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,9 @@
 package io.blockdb.bench;
 
+import io.blockdb.bench.load.ClusterKind;
+import io.blockdb.bench.load.ClusterMeasurement;
+import io.blockdb.bench.load.ClusterStep;
+import io.blockdb.bench.load.FollowerReturn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

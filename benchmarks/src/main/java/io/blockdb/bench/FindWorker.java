@@ -3,6 +3,7 @@ package io.blockdb.bench;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.TableName;
+import io.blockdb.bench.load.Directories;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Options;

@@ -21,7 +21,8 @@ import picocli.CommandLine.Command;
             WatchWorker.class,
             FindWorker.class,
             ClusterCompare.class,
-            ShardCompare.class
+            ShardCompare.class,
+            GrpcCompare.class
         })
 public final class Main {
     private Main() {}

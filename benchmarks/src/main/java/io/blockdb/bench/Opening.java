@@ -1,5 +1,6 @@
 package io.blockdb.bench;
 
+import io.blockdb.bench.load.Directories;
 import java.nio.file.Path;
 import java.util.Map;
 import org.HdrHistogram.Histogram;

@@ -1,5 +1,6 @@
 package io.blockdb.bench;
 
+import io.blockdb.bench.load.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,5 +1,12 @@
 package io.blockdb.bench;
 
+import io.blockdb.bench.load.ClusterEntries;
+import io.blockdb.bench.load.ClusterKind;
+import io.blockdb.bench.load.ClusterLoad;
+import io.blockdb.bench.load.ClusterMeasurement;
+import io.blockdb.bench.load.ClusterMembers;
+import io.blockdb.bench.load.ClusterWork;
+import io.blockdb.bench.load.Directories;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -92,7 +99,12 @@ final class ShardCompare implements Callable<Integer> {
 
     private ClusterMembers members(int shards, int firstPort) throws IOException {
         return new ClusterMembers(
-                ClusterKind.BLOCKDB, blockdb, directory.resolve("shards-" + shards), firstPort, "--shards=" + shards);
+                ClusterKind.BLOCKDB,
+                ClusterKind.MEMBERS,
+                blockdb,
+                directory.resolve("shards-" + shards),
+                firstPort,
+                "--shards=" + shards);
     }
 
     private void measure(ClusterMembers members, Row row, int round) throws IOException {

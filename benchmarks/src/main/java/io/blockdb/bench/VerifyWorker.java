@@ -1,6 +1,7 @@
 package io.blockdb.bench;
 
 import io.blockdb.base.TableName;
+import io.blockdb.bench.load.Directories;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.VerifyReport;

@@ -2,6 +2,10 @@ package io.blockdb.bench;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.bench.load.ClusterKind;
+import io.blockdb.bench.load.ClusterMeasurement;
+import io.blockdb.bench.load.ClusterStep;
+import io.blockdb.bench.load.FollowerReturn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -191,6 +191,7 @@ class ClusterRecoverTest {
 
     /** One shard of the only survivor is older than the others. */
     @Test
+    @Tag("full")
     void aTransactionThatHasLostAPartIsNamed() throws Exception {
         shards = 3;
         start("a");

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,7 @@ final class ReadmeIT {
     }
 
     @Test
+    @Tag("full")
     void walkThroughFindsTheChangedByte() throws Exception {
         Program.GIT.require();
         // Git refuses to read a clone that belongs to another user.

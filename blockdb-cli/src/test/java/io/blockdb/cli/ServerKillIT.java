@@ -176,6 +176,7 @@ final class ServerKillIT {
     }
 
     @Test
+    @Tag("full")
     void everyAcknowledgedWriteSurvives() throws Exception {
         run(ROUNDS);
     }

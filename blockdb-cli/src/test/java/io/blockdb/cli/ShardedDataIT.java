@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -228,6 +229,7 @@ class ShardedDataIT {
     }
 
     @Test
+    @Tag("full")
     void aBackupIsProvedAndBecomesAClusterAgain() throws IOException {
         fill("f", KEYS);
         String export = on(sharded, "export").out();

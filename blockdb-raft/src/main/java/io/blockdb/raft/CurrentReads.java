@@ -1,6 +1,8 @@
 package io.blockdb.raft;
 
+import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.raft.calls.Channels;
+import io.blockdb.service.Task;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Queue;
@@ -28,7 +30,7 @@ final class CurrentReads {
     private final Channels channels;
     private final Proposer proposer;
     private final long patienceMillis;
-    private final ReadRounds rounds = new ReadRounds(this::round);
+    private final ReadRounds rounds = new ReadRounds(() -> round().exceptionallyCompose(CurrentReads::ofRead));
 
     /** Index of the last entry that was applied; -1 before the first one since the start. */
     private volatile long applied = -1;
@@ -106,5 +108,14 @@ final class CurrentReads {
                 });
         return reached.orTimeout(patienceMillis, TimeUnit.MILLISECONDS)
                 .exceptionallyCompose(failure -> proposer.proposeNothing());
+    }
+
+    /** The failure of an empty proposal speaks of a write, which the reader has not made. */
+    private static CompletableFuture<Void> ofRead(Throwable failure) {
+        return CompletableFuture.failedFuture(
+                Task.cause(failure) instanceof OutcomeUnknownException late
+                        ? new OutcomeUnknownException(
+                                "the cluster did not confirm in time that this member is up to date", late)
+                        : failure);
     }
 }

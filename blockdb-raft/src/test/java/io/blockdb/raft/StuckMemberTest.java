@@ -119,6 +119,7 @@ class StuckMemberTest {
 
     /** The new leader's log reaches back far enough, so it never asks for a transfer. */
     @Test
+    @Tag("full")
     void theLeaderChangesWhileBlocksAreFetched() throws IOException {
         members.stop("c");
         members.makeLeader("b");
@@ -149,6 +150,7 @@ class StuckMemberTest {
 
     /** An erasure leaves an empty file of the log, which begins at an index that the others purge meanwhile. */
     @Test
+    @Tag("full")
     void anEmptyLogFileIsOlderThanTheFetchedBlocks() throws IOException {
         members.makeLeader("a");
         members.database("c").put(bytes("before"), bytes("v"));

@@ -9,11 +9,15 @@ import io.blockdb.server.config.FileHandles;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
+import io.blockdb.server.grpc.GrpcServer;
+import io.blockdb.server.grpc.Services;
 import io.blockdb.server.http.HttpServer;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.net.Traffic;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.MemberNode;
 import io.blockdb.server.node.Node;
@@ -29,7 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node with its HTTP interface and everything else that belongs to one ledger. A server replaces all of it when it
+ * A node with its HTTP and gRPC interfaces, and everything else that belongs to one ledger. A server replaces all of it when it
  * joins a cluster.
  *
  * <p>Threading: any thread.
@@ -41,6 +45,7 @@ record Serving(
         MemoryBudget memory,
         Feed feed,
         OpenTransactions transactions,
+        GrpcServer grpc,
         HttpServer http,
         Metrics metrics,
         Warnings warnings,
@@ -78,10 +83,21 @@ record Serving(
             Gate gate = new Gate(config.auth(), node, Clocks.steady(), clock);
             Monitoring monitoring = new Monitoring(metrics, warnings, Version.number(), System.nanoTime());
             OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
-            HttpServer http = new Api(config, node, gate, memory, feed, transactions, monitoring, clock)
-                    .server(certificates, List.of())
+            Ledgers ledgers =
+                    Ledgers.of(node, clock, warnings, config.database().backupDir());
+            Traffic traffic = Traffic.of(config, metrics);
+            GrpcServer grpc = new GrpcServer(
+                    config,
+                    traffic,
+                    node,
+                    gate,
+                    memory,
+                    new Services(config, node, feed, transactions, ledgers.proofs(), traffic.limits()));
+            HttpServer http = new Api(
+                            config, node, gate, memory, feed, transactions, ledgers, traffic, monitoring, clock)
+                    .server(certificates, List.of(), config.server().enableGrpc() ? grpc : null)
                     .start();
-            return new Serving(config, node, gate, memory, feed, transactions, http, metrics, warnings, shown);
+            return new Serving(config, node, gate, memory, feed, transactions, grpc, http, metrics, warnings, shown);
         } catch (RuntimeException | Error e) {
             try (node;
                     metrics;
@@ -135,6 +151,7 @@ record Serving(
         try (metrics;
                 node) {
             feed.close();
+            grpc.stop();
             http.close();
             transactions.close();
         }

@@ -37,6 +37,7 @@ class ArchitectureTest {
     private static final List<String> FROM_THE_TOP = List.of(
             "",
             ".redis",
+            ".grpc",
             ".http.routes",
             ".http",
             ".http.json",
@@ -52,7 +53,7 @@ class ArchitectureTest {
 
     private static final String JSON = "com.fasterxml.jackson.core..";
     private static final String JSON_NAMES = "com.fasterxml.jackson.annotation..";
-    private static final String[] FACES = {ROOT + ".http..", ROOT + ".redis.."};
+    private static final String[] FACES = {ROOT + ".http..", ROOT + ".redis..", ROOT + ".grpc.."};
 
     /** What a face may ask of a node: how it is, and the way to other members. */
     private static final Set<String> OF_NODE_FOR_FACES = Set.of(
@@ -62,6 +63,7 @@ class ArchitectureTest {
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
             Map.entry("", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft..")),
             Map.entry(".redis", List.of("org.eclipse.jetty..")),
+            Map.entry(".grpc", List.of("org.eclipse.jetty..", "com.google.protobuf..", "io.blockdb.v1..", JSON)),
             Map.entry(".net", List.of("org.eclipse.jetty..")),
             Map.entry(".http.routes", List.of("io.javalin..", "jakarta.servlet..", JSON, "io.blockdb.locks")),
             Map.entry(".http", List.of("io.javalin..", "org.eclipse.jetty..", "jakarta.servlet..", "kotlin..", JSON)),
@@ -153,13 +155,17 @@ class ArchitectureTest {
 
     @Test
     void noFaceUsesAnother() {
-        noClasses()
-                .that()
-                .resideInAPackage(ROOT + ".redis..")
-                .should()
-                .dependOnClassesThat()
-                .resideInAPackage(ROOT + ".http..")
-                .check(CLASSES);
+        for (String face : FACES) {
+            String[] others =
+                    Stream.of(FACES).filter(other -> !other.equals(face)).toArray(String[]::new);
+            noClasses()
+                    .that()
+                    .resideInAPackage(face)
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(others)
+                    .check(CLASSES);
+        }
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +59,7 @@ class ClusterHealthTest {
     }
 
     @Test
+    @Tag("full")
     void machinesWithShardsAreReplacedOneByOneAsSoonAsEachIsReady() throws Exception {
         try (Machines cluster = new Machines(root, 3, false)) {
             cluster.form();

@@ -84,6 +84,7 @@ class TlsTest {
     }
 
     @Test
+    @Tag("full")
     void reloadsTheCertificateWithoutARestart() throws Exception {
         Identity first = Identity.make(temp, "EC", "first");
         Identity second = Identity.make(temp, "RSA", "second");

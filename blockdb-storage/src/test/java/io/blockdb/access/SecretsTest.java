@@ -31,12 +31,17 @@ class SecretsTest {
         assertEquals(
                 "91828083f760ed60bb550e24f3e89aa29bbcb27c4219d034c4c4f03c2e6db9d9",
                 HexFormat.of().formatHex(own.hash()));
-        assertTrue(own.matches("correct horse".toCharArray()));
-        assertFalse(own.matches("correct hors".toCharArray()));
+        PasswordHash kept = PasswordHash.kept(own.rounds(), own.salt(), own.hash());
+        assertFalse(kept.matches("correct hors".toCharArray()));
+    }
+
+    @Test
+    @Tag("full")
+    void onlyThePasswordItselfMatches() {
+        PasswordHash own = PasswordHash.of("correct horse".toCharArray(), salt(), PasswordHash.ROUNDS);
+        assertTrue(PasswordHash.kept(own.rounds(), own.salt(), own.hash()).matches("correct horse".toCharArray()));
         assertFalse(own.matches(new char[0]));
         assertFalse(own.matches("x".repeat(5000).toCharArray()));
-        PasswordHash kept = PasswordHash.kept(own.rounds(), own.salt(), own.hash());
-        assertTrue(kept.matches("correct horse".toCharArray()));
     }
 
     @Test

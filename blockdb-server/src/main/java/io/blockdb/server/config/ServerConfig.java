@@ -94,6 +94,7 @@ public record ServerConfig(
      * @param allowedHosts further host names under which clients reach the server, in lower case
      * @param enableCompression whether responses are compressed for clients that accept it
      * @param tableRoutes whether tables are also paths of their own
+     * @param enableGrpc whether the port also answers gRPC
      * @param shutdownTimeout how long requests in progress may take after the server is asked to stop
      */
     public record Server(
@@ -108,6 +109,7 @@ public record ServerConfig(
             List<String> allowedHosts,
             boolean enableCompression,
             boolean tableRoutes,
+            boolean enableGrpc,
             Duration shutdownTimeout) {}
 
     /**

@@ -103,6 +103,8 @@ final class ServerSettings {
             Kinds.yesOrNo(),
             "true",
             "Whether tables are also paths of their own, such as /customers/key/ada.");
+    static final Setting<Boolean> ENABLE_GRPC =
+            new Setting<>(SECTION, "enable_grpc", Kinds.yesOrNo(), "true", "Whether the port also answers gRPC.");
     static final Setting<Duration> SHUTDOWN_TIMEOUT = new Setting<>(
             SECTION,
             "shutdown_timeout",
@@ -160,6 +162,7 @@ final class ServerSettings {
             ALLOWED_HOSTS,
             ENABLE_COMPRESSION,
             TABLE_ROUTES,
+            ENABLE_GRPC,
             SHUTDOWN_TIMEOUT,
             CERTIFICATE,
             KEY,
@@ -183,6 +186,7 @@ final class ServerSettings {
                 values.get(ALLOWED_HOSTS),
                 values.get(ENABLE_COMPRESSION),
                 values.get(TABLE_ROUTES),
+                values.get(ENABLE_GRPC),
                 values.get(SHUTDOWN_TIMEOUT));
     }
 

@@ -4,10 +4,9 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.db.LedgerFeed;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.EntryLeaf;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.Arrays;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,15 +15,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time. The events can be passed to any thread.
  */
 final class BlockEvents {
-    private static final int WITH_VALUE = 1;
-    private static final int BASE64 = 2;
 
     private final LedgerFeed feed;
     private final LedgerId ledger;
     private final LedgerBlock block;
     private final long shortHash;
     /** The events of the current entry, by form. */
-    private final @Nullable SharedEvent[] forms = new SharedEvent[4];
+    private final EventForms forms = new EventForms();
 
     private int index = -1;
     private @Nullable EntryLeaf leaf;
@@ -50,42 +47,40 @@ final class BlockEvents {
     EntryLeaf moveTo(int entry) throws IOException {
         EntryLeaf next = block.leaf(entry);
         if (entry != index) {
-            Arrays.fill(forms, null);
+            forms.clear();
         }
         index = entry;
         leaf = next;
         return next;
     }
 
-    /** The event of the selected entry. The extent and the encoding determine its form. */
-    SharedEvent event(Rights.Extent extent, boolean base64) throws IOException {
-        int form = (extent == Rights.Extent.WITH_VALUE ? WITH_VALUE : 0) | (base64 ? BASE64 : 0);
-        SharedEvent event = forms[form];
-        if (event == null) {
-            event = new SharedEvent(encode((form & WITH_VALUE) != 0, base64));
-            forms[form] = event;
-        }
-        return event;
+    /** The event of the selected entry. */
+    SharedEvent event(Rights.Extent extent, EventForm form) throws IOException {
+        boolean withValue = extent == Rights.Extent.WITH_VALUE;
+        SharedEvent event = forms.find(form, withValue);
+        return event != null ? event : forms.add(form, withValue, encode(form, withValue));
     }
 
     /** As {@link #event}, for callers that cannot throw checked exceptions. */
-    SharedEvent eventOrFail(Rights.Extent extent, boolean base64) {
+    SharedEvent eventOrFail(Rights.Extent extent, EventForm form) {
         try {
-            return event(extent, base64);
+            return event(extent, form);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private byte[] encode(boolean withValue, boolean base64) throws IOException {
+    private byte[] encode(EventForm form, boolean withValue) throws IOException {
         EntryLeaf entry = leaf;
         if (entry == null) {
             throw new IllegalStateException("no entry is selected");
         }
         FeedEntry read = FeedEntry.read(feed, block, index, entry, withValue);
-        ByteArrayOutputStream out = new ByteArrayOutputStream(read.bytes());
-        EventText.begin(out, new EventId(ledger, sequence(index) + 1, shortHash));
-        read.writeData(out, null, withValue, base64);
-        return out.toByteArray();
+        byte[] data = form.data(read, ledger, false, withValue && !read.table().isWithheld());
+        byte[] beginning = form.beginning(new EventId(ledger, sequence(index) + 1, shortHash).toString(), data.length);
+        return ByteBuffer.allocate(beginning.length + data.length)
+                .put(beginning)
+                .put(data)
+                .array();
     }
 }

@@ -7,6 +7,7 @@ import io.blockdb.db.FeedReader;
 import io.blockdb.db.LedgerFeed;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
@@ -50,7 +51,7 @@ final class CatchUp {
 
     /** Ends the stream of a watcher that cannot be fed any longer. */
     interface Cutter {
-        void cut(Watcher watcher, int status, String name, String message);
+        void cut(Watcher watcher, ErrorCode code, String message);
     }
 
     /** The result of a slice. */
@@ -113,7 +114,7 @@ final class CatchUp {
             watcher.send();
             goOn(watcher, outcome);
         } catch (WatchRefusedException e) {
-            cutter.cut(watcher, 409, "Conflict", String.valueOf(e.getMessage()));
+            cutter.cut(watcher, ErrorCode.CONFLICT, String.valueOf(e.getMessage()));
         } catch (IOException | RuntimeException e) {
             failed(watcher, feed, e);
         }
@@ -144,8 +145,7 @@ final class CatchUp {
         LOG.error("A watcher is cut, because the ledger cannot be read from entry {} on", watcher.next(), e);
         cutter.cut(
                 watcher,
-                500,
-                "Internal",
+                ErrorCode.INTERNAL,
                 "the ledger cannot be read from entry " + watcher.next() + " on; see the server's log");
     }
 
@@ -181,7 +181,7 @@ final class CatchUp {
             watcher.toldUpTo(sequence + 1, events.shortHash());
         }
         watcher.toldUpTo(end, EventId.shortHash(feed.blockHash(end - 1)));
-        watcher.offer(EventText.heartbeat(new EventId(ledger, watcher.next(), watcher.block())));
+        watcher.heartbeat(new EventId(ledger, watcher.next(), watcher.block()).toString());
         return Outcome.MORE;
     }
 
@@ -200,7 +200,7 @@ final class CatchUp {
                 }
                 read += block.frameLength();
                 if (read >= SLICE_BYTES) {
-                    watcher.offer(EventText.heartbeat(new EventId(ledger, watcher.next(), watcher.block())));
+                    watcher.heartbeat(new EventId(ledger, watcher.next(), watcher.block()).toString());
                     return Outcome.MORE;
                 }
             }
@@ -218,7 +218,7 @@ final class CatchUp {
         if (extent == Rights.Extent.NOTHING) {
             return true;
         }
-        SharedEvent event = events.event(extent, watcher.base64());
+        SharedEvent event = events.event(extent, watcher.form());
         boolean taken = watcher.offer(event);
         if (!taken) {
             watcher.send();

@@ -306,7 +306,7 @@ final class Dispatcher implements Runnable {
         if (extent == Rights.Extent.NOTHING) {
             return;
         }
-        SharedEvent event = blockEvents.eventOrFail(extent, watcher.base64());
+        SharedEvent event = blockEvents.eventOrFail(extent, watcher.form());
         if (watcher.offer(event)) {
             watcher.toldUpTo(sequence + 1, blockEvents.shortHash());
             events.increment();

@@ -4,7 +4,9 @@ import io.blockdb.server.feed.WatchRefusedException.Reason;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.StoreException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,14 +113,6 @@ public final class Feed implements AutoCloseable {
         public void lost() {
             watcher.abort();
         }
-
-        /**
-         * Ends the stream with an error event after the buffered events, for example with {@code Forbidden} if the
-         * caller loses the right to watch.
-         */
-        public void end(int status, String name, String message) {
-            cut(watcher, status, name, message);
-        }
     }
 
     /**
@@ -184,8 +178,8 @@ public final class Feed implements AutoCloseable {
         }
     }
 
-    private void cut(Watcher watcher, int status, String name, String message) {
-        if (watcher.endWith(EventText.error(status, name, message))) {
+    private void cut(Watcher watcher, ErrorCode code, String message) {
+        if (watcher.end(new StoreException(code, message))) {
             cut.increment();
         }
     }
@@ -204,8 +198,7 @@ public final class Feed implements AutoCloseable {
             } else if (watcher.stalledNanos(now) > limits.stall().toNanos()) {
                 cut(
                         watcher,
-                        429,
-                        "RateLimited",
+                        ErrorCode.BUSY,
                         "the client has read nothing for " + seconds(limits.stall())
                                 + ": watch again with Last-Event-ID to continue from here");
             } else if (watcher.idleNanos(now) > limits.heartbeat().toNanos()) {
@@ -224,8 +217,7 @@ public final class Feed implements AutoCloseable {
                 if (!watcher.rights().renew()) {
                     cut(
                             watcher,
-                            401,
-                            "Unauthorized",
+                            ErrorCode.UNAUTHORIZED,
                             "the credentials of this watch have expired or were revoked, or the right to watch was withdrawn");
                 }
             } catch (IOException | RuntimeException e) {
@@ -266,7 +258,10 @@ public final class Feed implements AutoCloseable {
     }
 
     private void end(Watcher watcher) {
-        cut(watcher, 503, "NotReady", "the server is stopping: watch again with Last-Event-ID to continue from here");
+        cut(
+                watcher,
+                ErrorCode.UNAVAILABLE,
+                "the server is stopping: watch again with Last-Event-ID to continue from here");
     }
 
     /** Ends all streams with an event that says why, waits briefly for the watchers to receive it, and stops. */

@@ -32,7 +32,7 @@ final class LedgerFeeder implements Feeder {
         return watcher -> {
             watcher.toldUpTo(start.next(), start.block());
             watcher.setKnown(feed);
-            watcher.offer(EventText.opening(start.toString()));
+            watcher.open(start.toString());
         };
     }
 
@@ -62,7 +62,8 @@ final class LedgerFeeder implements Feeder {
 
     @Override
     public void heartbeat(Watcher watcher) {
-        watcher.offer(EventText.heartbeat(dispatcher.place(watcher)));
+        EventId place = dispatcher.place(watcher);
+        watcher.heartbeat(place == null ? null : place.toString());
     }
 
     @Override

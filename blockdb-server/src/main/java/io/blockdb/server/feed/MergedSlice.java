@@ -70,7 +70,7 @@ final class MergedSlice {
                 rests.add(read(oldest.lane, true));
             }
         }
-        watcher.offer(EventText.position(progress.id()));
+        watcher.heartbeat(progress.id());
         return CatchUp.Outcome.MORE;
     }
 

@@ -1,5 +1,6 @@
 package io.blockdb.server.feed;
 
+import io.blockdb.service.StoreException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +26,8 @@ public interface Outlet {
      */
     void write(ByteBuffer bytes, Written answer);
 
-    /** Ends the stream normally. No other method is called afterwards. */
-    void end();
+    /** Ends the stream after its last bytes. No other method is called afterwards. */
+    void end(StoreException cause);
 
     /** Closes the connection because the client does not read. A write in progress ends with a failure. */
     void abort();

@@ -149,8 +149,8 @@ final class Progress {
         if (event.entry.sequence() < before.next() || extent == Rights.Extent.NOTHING) {
             return true;
         }
-        SharedEvent data = event.data(lane.ledger, extent == Rights.Extent.WITH_VALUE, watcher.base64());
-        if (!watcher.offer(EventText.beginning(id()), data)) {
+        SharedEvent data = event.data(lane.ledger, extent == Rights.Extent.WITH_VALUE, watcher.form());
+        if (!watcher.offer(new SharedEvent(watcher.form().beginning(id(), data.length())), data)) {
             lane.position = before;
             return false;
         }

@@ -1,9 +1,7 @@
 package io.blockdb.server.feed;
 
 import io.blockdb.base.LedgerId;
-import java.io.ByteArrayOutputStream;
 import java.util.Comparator;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An entry of a shard on its way to watchers. Each watcher has its own event id, but all share the data.
@@ -18,7 +16,7 @@ final class ShardEvent {
 
     final int shard;
     final FeedEntry entry;
-    private final @Nullable SharedEvent[] forms = new SharedEvent[4];
+    private final EventForms forms = new EventForms();
 
     ShardEvent(int shard, FeedEntry entry) {
         this.shard = shard;
@@ -26,15 +24,14 @@ final class ShardEvent {
     }
 
     /** The event from its data on. */
-    SharedEvent data(LedgerId ledger, boolean withValue, boolean base64) {
-        int form = (withValue ? 1 : 0) + (base64 ? 2 : 0);
-        SharedEvent data = forms[form];
-        if (data == null) {
-            ByteArrayOutputStream out = new ByteArrayOutputStream(withValue ? entry.bytes() : 0);
-            entry.writeData(out, ledger, withValue, base64);
-            data = new SharedEvent(out.toByteArray());
-            forms[form] = data;
-        }
-        return data;
+    SharedEvent data(LedgerId ledger, boolean withValue, EventForm form) {
+        SharedEvent data = forms.find(form, withValue);
+        return data != null
+                ? data
+                : forms.add(
+                        form,
+                        withValue,
+                        form.data(
+                                entry, ledger, true, withValue && !entry.table().isWithheld()));
     }
 }

@@ -3,6 +3,7 @@ package io.blockdb.server.feed;
 import io.blockdb.base.LedgerId;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.feed.WatchRefusedException.Reason;
+import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,7 +111,7 @@ final class ShardFeeder implements Feeder {
 
     private void begin(Watcher watcher, Progress progress) {
         watchers.put(watcher, progress);
-        watcher.offer(EventText.opening(progress.id()));
+        watcher.open(progress.id());
         for (Progress.Lane lane : progress.lanes()) {
             try {
                 if (tails.watch(lane)) {
@@ -203,7 +204,7 @@ final class ShardFeeder implements Feeder {
     private void cut(List<Watcher> starved, Exception cause) {
         LOG.error("{} watchers are cut, because a shard cannot be read", starved.size(), cause);
         for (Watcher watcher : starved) {
-            host.cutter().cut(watcher, 500, "Internal", "a shard cannot be read; see the server's log");
+            host.cutter().cut(watcher, ErrorCode.INTERNAL, "a shard cannot be read; see the server's log");
         }
     }
 

@@ -201,6 +201,6 @@ final class Tails {
 
     /** Adds a heartbeat to the buffer of a watcher, with its position if it is up to date. */
     synchronized void heartbeat(Watcher watcher) {
-        watcher.offer(watcher.isLive() ? EventText.position(current(watcher).id()) : EventText.heartbeat(null));
+        watcher.heartbeat(watcher.isLive() ? current(watcher).id() : null);
     }
 }

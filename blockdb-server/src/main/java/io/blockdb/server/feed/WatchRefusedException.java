@@ -1,7 +1,9 @@
 package io.blockdb.server.feed;
 
+import io.blockdb.service.ErrorCode;
+
 /** The feed refused a watcher, and sent no events. */
-public final class WatchRefusedException extends Exception {
+public final class WatchRefusedException extends Exception implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
     /** The reason. */
@@ -47,5 +49,15 @@ public final class WatchRefusedException extends Exception {
     /** The reason, for programs. */
     public Reason reason() {
         return reason;
+    }
+
+    @Override
+    public ErrorCode code() {
+        return switch (reason) {
+            case MALFORMED -> ErrorCode.INVALID;
+            case OTHER_LEDGER, BEYOND_THE_END, OTHER_HISTORY -> ErrorCode.CONFLICT;
+            case TOO_MANY -> ErrorCode.BUSY;
+            case NOT_READY -> ErrorCode.UNAVAILABLE;
+        };
     }
 }

@@ -2,6 +2,7 @@ package io.blockdb.server.feed;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.LedgerFeed;
+import io.blockdb.service.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -84,8 +85,9 @@ final class Watcher implements Outlet.Written {
     @GuardedBy("this")
     private boolean tellWhenSent;
 
+    /** Why the stream is ending; null while it is not. */
     @GuardedBy("this")
-    private boolean ending;
+    private @Nullable StoreException ending;
 
     @GuardedBy("this")
     private long endingNanos;
@@ -105,8 +107,8 @@ final class Watcher implements Outlet.Written {
         return request.selection();
     }
 
-    boolean base64() {
-        return request.base64();
+    EventForm form() {
+        return request.form();
     }
 
     // ---- Used by the feeder.
@@ -171,10 +173,20 @@ final class Watcher implements Outlet.Written {
         return offer(null, event);
     }
 
+    /** Adds the start of the stream to the buffer. */
+    void open(String id) {
+        offer(new SharedEvent(form().opening(id)));
+    }
+
+    /** Adds a heartbeat to the buffer, with the current position if it is known. */
+    void heartbeat(@Nullable String id) {
+        offer(new SharedEvent(form().heartbeat(id)));
+    }
+
     /** As {@link #offer(SharedEvent)}, for an event that may begin with a few bytes for this watcher alone. */
     synchronized boolean offer(@Nullable SharedEvent beginning, SharedEvent event) {
         int length = event.length() + (beginning == null ? 0 : beginning.length());
-        if (ending || over) {
+        if (isEnding()) {
             return true;
         }
         if (waiting > 0 && waiting + length > bytesMax) {
@@ -209,17 +221,19 @@ final class Watcher implements Outlet.Written {
 
     /** Sends as many buffered events as the connection accepts now. The rest follows when it accepts more. */
     void send() {
+        StoreException cause;
         for (; ; ) {
             ByteBuffer part;
             synchronized (this) {
-                if (writing > 0 || over || (queue.isEmpty() && !ending)) {
-                    leave();
-                    return;
-                }
-                if (queue.isEmpty()) {
+                if (queue.isEmpty() && writing == 0 && !over && ending != null) {
+                    cause = ending;
                     over = true;
                     leave();
                     break;
+                }
+                if (writing > 0 || over || queue.isEmpty()) {
+                    leave();
+                    return;
                 }
                 part = take();
                 writing = part.remaining();
@@ -228,7 +242,7 @@ final class Watcher implements Outlet.Written {
             }
             outlet.write(part, this);
         }
-        outlet.end();
+        outlet.end(cause);
         owner.gone(this);
     }
 
@@ -336,12 +350,13 @@ final class Watcher implements Outlet.Written {
      *
      * @return false if the stream was already ending
      */
-    boolean endWith(SharedEvent last) {
+    boolean end(StoreException cause) {
+        SharedEvent last = new SharedEvent(form().ending(cause));
         synchronized (this) {
-            if (ending || over) {
+            if (isEnding()) {
                 return false;
             }
-            ending = true;
+            ending = cause;
             endingNanos = System.nanoTime();
             last.holdAnyway(room);
             waiting += last.length();
@@ -364,12 +379,12 @@ final class Watcher implements Outlet.Written {
     }
 
     synchronized boolean isEnding() {
-        return ending || over;
+        return ending != null || over;
     }
 
     /** Nanoseconds since the last event was added; 0: the stream is not ending. */
     synchronized long endingNanos(long now) {
-        return ending && !over ? Math.max(1, now - endingNanos) : 0;
+        return ending != null && !over ? Math.max(1, now - endingNanos) : 0;
     }
 
     /** Nanoseconds for which the client has read nothing; 0: no write is in progress. */

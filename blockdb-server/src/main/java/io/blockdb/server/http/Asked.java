@@ -6,7 +6,7 @@ import io.blockdb.server.http.json.ByteText;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.Names;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import io.blockdb.server.security.Guard;
 import io.javalin.http.Context;
 

@@ -1,6 +1,7 @@
 package io.blockdb.server.http;
 
 import io.blockdb.server.feed.Outlet;
+import io.blockdb.service.StoreException;
 import io.javalin.http.Context;
 import jakarta.servlet.AsyncContext;
 import jakarta.servlet.AsyncEvent;
@@ -70,7 +71,7 @@ public final class EventStream implements Outlet, AsyncListener {
     }
 
     @Override
-    public void end() {
+    public void end(StoreException cause) {
         complete();
     }
 

@@ -1,7 +1,9 @@
 package io.blockdb.server.http;
 
 import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.net.RequestLimits;
 import io.blockdb.server.security.Sources;
+import io.blockdb.service.StoreException;
 import io.javalin.http.Context;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -35,15 +37,13 @@ public final class FeedPlaces {
     private static final int RETRY_AFTER_SECONDS = 5;
 
     private final int most;
-    private final int mostPerAddress;
-    private final AddressCounts addresses;
+    private final RequestLimits limits;
     private final AtomicInteger taken = new AtomicInteger();
     private final LongAdder refused = new LongAdder();
 
-    FeedPlaces(int connectionsMax, int mostPerAddress) {
+    FeedPlaces(int connectionsMax, RequestLimits limits) {
         this.most = Math.max(1, connectionsMax - (connectionsMax + PART_LEFT - 1) / PART_LEFT);
-        this.mostPerAddress = mostPerAddress;
-        this.addresses = new AddressCounts(mostPerAddress);
+        this.limits = limits;
     }
 
     /** How many feeds were refused because there were too many. */
@@ -148,12 +148,12 @@ public final class FeedPlaces {
         if (request.getAttribute(PLACE) != null) {
             return null;
         }
-        String address = Sources.of(Request.getRemoteAddr(request));
-        if (!addresses.take(address)) {
-            return tooMany("this address already has " + mostPerAddress
-                    + " live feeds, the maximum (limits.watchers_per_address)");
+        Place place;
+        try {
+            place = new Place(limits.beginWatch(Sources.of(Request.getRemoteAddr(request))));
+        } catch (StoreException e) {
+            return tooMany(String.valueOf(e.getMessage()));
         }
-        Place place = new Place(address);
         if (taken.incrementAndGet() > most) {
             place.release();
             return tooMany("there are already " + most
@@ -166,17 +166,17 @@ public final class FeedPlaces {
 
     /** The place of one feed. */
     private final class Place {
-        private final String address;
+        private final Runnable end;
         private final AtomicBoolean released = new AtomicBoolean();
 
-        Place(String address) {
-            this.address = address;
+        Place(Runnable end) {
+            this.end = end;
         }
 
         void release() {
             if (!released.getAndSet(true)) {
                 taken.decrementAndGet();
-                addresses.release(address);
+                end.run();
             }
         }
     }

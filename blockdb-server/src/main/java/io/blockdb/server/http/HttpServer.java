@@ -3,6 +3,8 @@ package io.blockdb.server.http;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.net.Answers;
+import io.blockdb.server.net.Http2Face;
+import io.blockdb.server.net.Traffic;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
@@ -21,8 +23,6 @@ import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.server.handler.GracefulHandler;
-import org.eclipse.jetty.util.VirtualThreads;
-import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class HttpServer implements AutoCloseable {
-    private static final int THREADS_MIN = 8;
     /**
      * Connections that may wait to be accepted. Java's default of 50 is too low when thousands of watchers reconnect at
      * once.
@@ -51,7 +50,8 @@ public final class HttpServer implements AutoCloseable {
     private final RequestWatch watch;
     private final Routes routes;
     private final FeedPlaces feeds;
-    private final QueuedThreadPool threads;
+    private final Traffic traffic;
+    private final @Nullable Http2Face grpc;
     private final HeaderDeadline headers;
     private final @Nullable TlsConnection tls;
     private final Relay relay;
@@ -62,8 +62,13 @@ public final class HttpServer implements AutoCloseable {
      * @param routes its routes
      * @param parameters the parameters that each route takes
      * @param relay passes requests on to other members
+     * @param grpc takes the connections of HTTP/2; null if they are refused
      */
-    public record Site(List<Route> routes, QueryParameters parameters, Relay relay) {}
+    public record Site(
+            List<Route> routes,
+            QueryParameters parameters,
+            Relay relay,
+            @Nullable Http2Face grpc) {}
 
     /**
      * Creates an interface that is not listening yet.
@@ -74,6 +79,7 @@ public final class HttpServer implements AutoCloseable {
      * @param gate authenticates callers
      * @param memory what its requests may take
      * @param metrics receives its figures
+     * @param traffic its threads, limits and log
      * @param sites makes the routes, from the executor that answers writes
      */
     public HttpServer(
@@ -83,17 +89,18 @@ public final class HttpServer implements AutoCloseable {
             Gate gate,
             MemoryBudget memory,
             Metrics metrics,
+            Traffic traffic,
             Function<Executor, Site> sites) {
         this.settings = HttpSettings.of(config);
-        this.threads = threads(settings);
+        this.traffic = traffic;
         this.headers = new HeaderDeadline(settings.limits().headerTimeout());
         this.tls = certificates == null ? null : new TlsConnection(certificates, headers);
-        this.watch = new RequestWatch(metrics, config.logging().slowRequest().toMillis());
-        this.feeds = new FeedPlaces(settings.connectionsMax(), settings.limits().watchersPerAddress());
+        this.watch = new RequestWatch(traffic.log());
+        this.feeds = new FeedPlaces(settings.connectionsMax(), traffic.limits());
         Site site = sites.apply(answers());
         this.relay = site.relay();
-        this.routes = new Routes(settings, feeds, node, gate, memory, site);
-        metrics.gauge("blockdb_http_requests_in_flight", "Requests in progress.", routes::requestsInFlight);
+        this.grpc = site.grpc();
+        this.routes = new Routes(settings, traffic, feeds, node, gate, memory, site);
         metrics.gauge("blockdb_http_connections", "Open connections.", this::connections);
         metrics.counter(
                 "blockdb_watchers_refused", "Watchers that were refused because there were too many.", feeds::refused);
@@ -115,7 +122,7 @@ public final class HttpServer implements AutoCloseable {
         config.http.asyncTimeout = settings.requestTimeoutMillis();
         config.http.responseBufferSize = COPIED_AT_ONCE;
         config.http.compressionStrategy = CompressionStrategy.NONE; // Delivery compresses.
-        config.jetty.threadPool = threads;
+        config.jetty.threadPool = traffic.pool();
         config.jetty.modifyHttpConfiguration(this::limit);
         config.jetty.modifyServer(this::wrap);
         config.jetty.addConnector(this::connector);
@@ -125,21 +132,9 @@ public final class HttpServer implements AutoCloseable {
         routes.register(config.routes);
     }
 
-    /** One virtual thread for each request if the JDK has them. Slow clients then occupy no platform thread. */
-    private static QueuedThreadPool threads(HttpSettings settings) {
-        QueuedThreadPool threads = new QueuedThreadPool(settings.threadsMax(), THREADS_MIN);
-        threads.setName("blockdb-http");
-        if (VirtualThreads.areSupported()) {
-            threads.setVirtualThreadsExecutor(VirtualThreads.getDefaultVirtualThreadsExecutor());
-        }
-        return threads;
-    }
-
     /** Runs tasks on a few of the threads: those that answer writes, or those that open live feeds. */
     private Executor answers() {
-        Executor virtual = threads.getVirtualThreadsExecutor();
-        return new Answers(
-                virtual == null ? threads : virtual, Runtime.getRuntime().availableProcessors());
+        return new Answers(traffic.threads(), Runtime.getRuntime().availableProcessors());
     }
 
     private void limit(HttpConfiguration http) {
@@ -157,6 +152,9 @@ public final class HttpServer implements AutoCloseable {
         ServerConnector made = tls == null
                 ? new ServerConnector(server, new KeyPathConnectionFactory(http, headers))
                 : tls.connector(server, http);
+        if (grpc != null) {
+            made.addConnectionFactory(new Http2Connections(new HttpConfiguration(http), grpc, tls != null));
+        }
         made.setHost(settings.host());
         made.setPort(settings.port());
         made.setAcceptQueueSize(ACCEPT_QUEUE);

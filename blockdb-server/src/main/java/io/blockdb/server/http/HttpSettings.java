@@ -13,7 +13,6 @@ import java.util.List;
  * @param connectionsMax maximum number of open connections; further ones wait to be accepted
  * @param requestTimeoutMillis time after which a request is answered with status 504
  * @param shutdownTimeoutMillis time for requests in progress to finish after the server is asked to stop
- * @param threadsMax maximum number of threads that serve requests
  * @param cors whether pages of other origins may call the server
  * @param corsOrigins the origins that may; {@code *}: all, with an API token
  * @param allowedHosts further host names under which clients reach the server, in lower case
@@ -27,7 +26,7 @@ record HttpSettings(
         int connectionsMax,
         long requestTimeoutMillis,
         long shutdownTimeoutMillis,
-        int threadsMax,
+
         boolean cors,
         List<String> corsOrigins,
         List<String> allowedHosts,
@@ -43,7 +42,6 @@ record HttpSettings(
                 FileHandles.of(config).connections(),
                 server.requestTimeout().toMillis(),
                 server.shutdownTimeout().toMillis(),
-                server.threadsMax(),
                 server.enableCors(),
                 server.corsOrigins(),
                 server.allowedHosts(),

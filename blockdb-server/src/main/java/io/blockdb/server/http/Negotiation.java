@@ -1,7 +1,7 @@
 package io.blockdb.server.http;
 
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import io.javalin.http.Context;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package io.blockdb.server.http;
 
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.ForbiddenException;
 import io.javalin.http.Context;

@@ -3,7 +3,7 @@ package io.blockdb.server.http;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.util.List;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.base.Spelling;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

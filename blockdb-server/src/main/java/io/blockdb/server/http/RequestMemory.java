@@ -1,15 +1,15 @@
 package io.blockdb.server.http;
 
 import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.net.RequestLimits;
 import io.blockdb.service.MemoryBudget;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Objects;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.Request;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the memory of one request against the server's budget: its body, the values that it reads, and its response.
@@ -29,23 +29,21 @@ public final class RequestMemory {
     /** A value is in memory as stored, and as text. */
     private static final int VALUE_COPIES = 2;
 
-    private static final int WAIT_SECONDS = 5;
     private static final String ATTRIBUTE = "io.blockdb.memory";
 
     private final Context ctx;
     private final MemoryBudget budget;
-    private final Semaphore turns;
+    private final RequestLimits limits;
     private final MemoryBudget.Account body;
     private final MemoryBudget.Account values;
     private final MemoryBudget.Account response;
     private long responseLength;
-    private boolean hasTurn;
+    private @Nullable Runnable endTurn;
 
-    /** @param turns limits the requests that build something whose size is not known in advance */
-    RequestMemory(Context ctx, MemoryBudget budget, Semaphore turns) {
+    RequestMemory(Context ctx, MemoryBudget budget, RequestLimits limits) {
         this.ctx = ctx;
         this.budget = budget;
-        this.turns = turns;
+        this.limits = limits;
         this.body = budget.forRequest();
         this.values = budget.forRequest();
         this.response = budget.forRequest();
@@ -91,15 +89,10 @@ public final class RequestMemory {
         values.close();
     }
 
-    /** Waits until the request may build a response that can be large, but is mostly small. */
+    /** As {@link RequestLimits#awaitTurn}. The turn lasts until the response is complete. */
     public void awaitTurn() {
-        try {
-            hasTurn = hasTurn || turns.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        if (!hasTurn) {
-            throw refusal("other requests are using the memory for reads");
+        if (endTurn == null) {
+            endTurn = limits.awaitTurn();
         }
     }
 
@@ -156,9 +149,9 @@ public final class RequestMemory {
     void release() {
         body.close();
         values.close();
-        if (hasTurn) {
-            hasTurn = false;
-            turns.release();
+        if (endTurn != null) {
+            endTurn.run();
+            endTurn = null;
         }
     }
 }

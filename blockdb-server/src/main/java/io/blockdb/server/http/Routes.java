@@ -3,7 +3,8 @@ package io.blockdb.server.http;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.Traffic;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.Gate;
@@ -23,7 +24,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.Semaphore;
 
 /**
  * All routes, and what happens before and after each request.
@@ -31,8 +31,6 @@ import java.util.concurrent.Semaphore;
  * <p>Threading: any thread.
  */
 public final class Routes {
-    /** Heap memory that building a receipt or a block can take. The exact size is not known in advance. */
-    private static final long BYTES_OF_A_TURN = 128 << 20;
 
     private static final String TAKEN = "io.blockdb.taken";
     private static final String OPENINGS = "io.blockdb.openings";
@@ -43,26 +41,30 @@ public final class Routes {
 
     private final HttpSettings settings;
     private final List<Route> all = new ArrayList<>();
-    private final Semaphore inFlight;
-    private final AddressCounts addresses;
+    private final Traffic traffic;
     private final Node node;
-    private final RequestIds ids = new RequestIds();
+
     private final FeedPlaces feeds;
     private final Origins origins;
     private final Admission admission;
     private final QueryParameters parameters;
     private final Delivery delivery;
     private final MemoryBudget memory;
-    private final Semaphore turns;
 
-    Routes(HttpSettings settings, FeedPlaces feeds, Node node, Gate gate, MemoryBudget memory, HttpServer.Site site) {
+    Routes(
+            HttpSettings settings,
+            Traffic traffic,
+            FeedPlaces feeds,
+            Node node,
+            Gate gate,
+            MemoryBudget memory,
+            HttpServer.Site site) {
         this.settings = settings;
         this.node = node;
-        this.inFlight = new Semaphore(settings.limits().requestsInFlight());
-        this.addresses = new AddressCounts(settings.limits().requestsPerAddress());
+        this.traffic = traffic;
         this.feeds = feeds;
         this.memory = memory;
-        this.turns = new Semaphore((int) Math.max(2, Runtime.getRuntime().maxMemory() / BYTES_OF_A_TURN));
+
         this.origins = new Origins(settings);
         this.admission = new Admission(gate, origins, new Hosts(settings));
         this.delivery = new Delivery(settings.compression());
@@ -78,11 +80,6 @@ public final class Routes {
     /** All routes, ordered by template and method. */
     public List<Route> all() {
         return List.copyOf(all);
-    }
-
-    /** The number of requests in progress. */
-    int requestsInFlight() {
-        return settings.limits().requestsInFlight() - inFlight.availablePermits();
     }
 
     void register(RoutesConfig config) {
@@ -105,7 +102,7 @@ public final class Routes {
 
     /** Counts the request, and refuses it if there are too many. */
     private void take(Context ctx) {
-        ctx.header(RequestIds.HEADER, ids.of(ctx.header(RequestIds.HEADER)));
+        ctx.header(RequestIds.HEADER, traffic.log().id(ctx.header(RequestIds.HEADER)));
         ctx.attribute(OPENINGS, node.openings());
         ctx.header("X-Content-Type-Options", "nosniff");
         ctx.header("Cache-Control", "no-store"); // Routes with responses that may be cached override this.
@@ -121,25 +118,10 @@ public final class Routes {
         }
         // The member that has passed on a request has counted it for its address.
         String address = Relay.principal(ctx) != null ? RequestIds.of(ctx) : Sources.of(ctx.ip());
-        if (!addresses.take(address)) {
-            throw new Problem(
-                            Problem.Kind.RATE_LIMITED,
-                            "this address already has " + settings.limits().requestsPerAddress()
-                                    + " requests in progress, the maximum")
-                    .retryAfter(1);
-        }
-        if (!inFlight.tryAcquire()) {
-            addresses.release(address);
-            throw new Problem(
-                            Problem.Kind.NOT_READY,
-                            "the server already has " + settings.limits().requestsInFlight()
-                                    + " requests in progress, the maximum")
-                    .retryAfter(1);
-        }
-        RequestMemory counted = new RequestMemory(ctx, memory, turns);
+        Runnable end = traffic.limits().begin(address);
+        RequestMemory counted = new RequestMemory(ctx, memory, traffic.limits());
         Runnable release = () -> {
-            inFlight.release();
-            addresses.release(address);
+            end.run();
             counted.release();
         };
         ctx.attribute(TAKEN, release);

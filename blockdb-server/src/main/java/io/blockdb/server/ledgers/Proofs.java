@@ -27,10 +27,10 @@ import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +42,8 @@ public final class Proofs {
     /** A replica may have to read blocks back before it signs them. */
     private static final Duration PATIENCE = Duration.ofSeconds(40);
 
+    private static final Pattern TRANSACTION = Pattern.compile("[!-~]{1,128}");
+
     private final Node node;
     private final NodeShards.@Nullable Offered<Prover> provers;
 
@@ -50,7 +52,7 @@ public final class Proofs {
         this.node = node;
         this.provers = shards == null
                 ? null
-                : shards.offer(Prover.class, PATIENCE, shard -> new LedgerProver(shards.node(shard)));
+                : shards.offer(Prover.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), true));
     }
 
     private BlockDb database(Target target) throws IOException {
@@ -71,33 +73,38 @@ public final class Proofs {
     public @Nullable Receipt receipt(Target target, TableName table, byte[] key, long sequence, boolean cosigned)
             throws IOException {
         boolean unused = seesValue(target.guard().now(), table);
-        Receipt receipt = sequence < 0 ? database(target).receipt(table, key) : signed(target, sequence);
-        return receipt == null || !Arrays.equals(receipt.key(), key)
-                ? null
-                : shown(target, target.guard().now(), receipt, cosigned);
+        Receipt receipt = of(target, prover -> Optional.ofNullable(prover.receipt(table, key, sequence, cosigned)))
+                .orElse(null);
+        return receipt == null ? null : shown(isHere(target) ? target.guard().now() : reader(target), receipt);
     }
 
     /** The receipt of the entry with a sequence. */
     public Receipt receipt(Target target, long sequence, boolean cosigned) throws IOException {
-        Receipt receipt = signed(target, sequence);
-        return shown(target, reader(target), receipt, cosigned);
+        Receipt receipt = of(target, prover -> prover.receiptAt(sequence, cosigned));
+        return shown(reader(target), receipt);
     }
 
-    private Receipt signed(Target target, long sequence) throws IOException {
-        try {
-            return database(target).receipt(sequence);
-        } catch (IllegalArgumentException e) {
-            throw new StoreException(ErrorCode.NOT_FOUND, String.valueOf(e.getMessage()));
+    /** Waits until the next proof of a ledger covers every acknowledged write. Other members do that by themselves. */
+    public void awaitCurrent(Target target) throws IOException {
+        if (isHere(target)) {
+            Task.await(node.ledger(target.shard()).awaitCurrent(Consistency.LINEARIZABLE, 0));
         }
     }
 
-    private Receipt shown(Target target, Caller caller, Receipt receipt, boolean cosigned) throws IOException {
-        boolean reads = seesValue(caller, TableName.of(receipt.table()));
-        Receipt signed = cosigned
-                ? database(target)
-                        .receipt(receipt.sequence(), node.ledger(target.shard()).cosignedCheckpoint())
-                : receipt;
-        return reads ? signed : signed.withheld();
+    private boolean isHere(Target target) throws IOException {
+        NodeShards shards = node.shards();
+        return shards == null || shards.store().isHere(target.shard());
+    }
+
+    /** Asks this member's replica as it is, or else a member that holds the ledger. */
+    private <R> R of(Target target, ShardService.Call<Prover, R> call) throws IOException {
+        return isHere(target)
+                ? call.on(new LedgerProver(node.ledger(target.shard()), false))
+                : ask(target.shard(), call);
+    }
+
+    private static Receipt shown(Caller caller, Receipt receipt) {
+        return seesValue(caller, TableName.of(receipt.table())) ? receipt : receipt.withheld();
     }
 
     /**
@@ -124,19 +131,9 @@ public final class Proofs {
         return newest == null || newest.treeSize() < atLeast ? db.checkpoint() : newest;
     }
 
-    /**
-     * Proves that the first {@code from} blocks are unchanged among the first {@code to}.
-     *
-     * @param to -1 for the newest checkpoint
-     */
+    /** As {@link Prover#growth}. */
     public GrowthProof growth(Target target, long from, long to) throws IOException {
-        BlockDb db = database(target);
-        Checkpoint newest = db.newestCheckpoint();
-        if (newest == null || newest.treeSize() < from) {
-            newest = db.checkpoint();
-        }
-        long end = to < 0 ? newest.treeSize() : to;
-        return new GrowthProof(db.consistency(from, end), newest.treeSize() == end ? newest.note() : null);
+        return of(target, prover -> prover.growth(from, to));
     }
 
     /** As {@link BlockDb#keys}. */
@@ -152,7 +149,7 @@ public final class Proofs {
 
     private <R> R ask(int shard, ShardService.Call<Prover, R> call) throws IOException {
         return provers == null
-                ? call.on(new LedgerProver(node))
+                ? call.on(new LedgerProver(node, true))
                 : provers.service().call(shard, call);
     }
 
@@ -163,22 +160,30 @@ public final class Proofs {
         return shards == null ? List.of(sign.on(0)) : shards.all().each(sign);
     }
 
-    /** The proof of all that a transaction has written, or null unless a ledger has its commit. */
-    public @Nullable Bundle bundle(Guard guard, String id, boolean cosigned) throws IOException {
+    /**
+     * The proof of all that a transaction has written.
+     *
+     * @throws StoreException unless a ledger has its commit
+     */
+    public Bundle bundle(Guard guard, String id, boolean cosigned) throws IOException {
         List<Bundle.Part> parts = new ArrayList<>();
-        for (int shard : completed(id)) {
+        for (int shard : TRANSACTION.matcher(id).matches() ? completed(id) : List.<Integer>of()) {
             Optional<Bundle.Part> part = ask(shard, prover -> Optional.ofNullable(prover.part(id, cosigned)));
-            if (part.isEmpty()) {
-                return null;
-            }
-            parts.add(part.get());
+            parts.add(part.orElseThrow(() -> notCommitted(id)));
         }
         if (parts.isEmpty()) {
-            return null;
+            throw notCommitted(id);
         }
         Bundle bundle = new Bundle(parts);
         checkRights(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), bundle);
         return bundle;
+    }
+
+    private static StoreException notCommitted(String id) {
+        String shown = TRANSACTION.matcher(id).matches() ? "transaction '" + id + "'" : "such a transaction";
+        return new StoreException(
+                ErrorCode.NOT_FOUND,
+                "no ledger has a commit of " + shown + ": it is unknown, open or aborted, or it has written nothing");
     }
 
     /** Finishes the parts of a committed transaction, and returns its shards, the home first. Decides nothing. */

@@ -2,7 +2,10 @@ package io.blockdb.server.ledgers;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
 import io.blockdb.proof.Bundle;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.Receipt;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +14,24 @@ import org.jspecify.annotations.Nullable;
 public interface Prover {
     /** A checkpoint that covers every write that the ledger has acknowledged. */
     Signed checkpoint(boolean cosigned) throws IOException;
+
+    /**
+     * The receipt of an entry of a key, or null if there is none.
+     *
+     * @param sequence the entry's sequence, or -1 for the newest entry
+     */
+    @Nullable
+    Receipt receipt(TableName table, byte[] key, long sequence, boolean cosigned) throws IOException;
+
+    /** The receipt of the entry with a sequence. */
+    Receipt receiptAt(long sequence, boolean cosigned) throws IOException;
+
+    /**
+     * Proves that the first {@code from} blocks are unchanged among the first {@code to}.
+     *
+     * @param to -1 for the newest checkpoint
+     */
+    GrowthProof growth(long from, long to) throws IOException;
 
     /** What a transaction has written in the ledger; null unless it is committed or done there. */
     Bundle.@Nullable Part part(String transaction, boolean cosigned) throws IOException;

@@ -8,7 +8,7 @@ import java.io.IOException;
  * Who asks, and about which ledger.
  *
  * @param guard the caller's rights
- * @param shard the ledger, which this member holds. With one ledger it is 0
+ * @param shard the ledger; 0 if there is one. This member must hold it, except for receipts and consistency proofs
  * @param all whether the request is about all ledgers, as far as it can be
  */
 public record Target(Guard guard, int shard, boolean all) {

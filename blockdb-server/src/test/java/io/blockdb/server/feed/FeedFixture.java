@@ -91,7 +91,7 @@ final class FeedFixture implements AutoCloseable {
 
     /** Watches with the right to see everything. */
     Wire watch(Selection selection, long from) throws Exception {
-        return watch(new WatchRequest(selection, EVERYTHING, false, from, null), Wire.open());
+        return watch(new WatchRequest(selection, EVERYTHING, EventText.TEXT, from, null), Wire.open());
     }
 
     Wire watch(WatchRequest request, Wire wire) throws Exception {
@@ -101,7 +101,7 @@ final class FeedFixture implements AutoCloseable {
 
     /** Continues after an event id. */
     Wire resume(Selection selection, String id) throws Exception {
-        return watch(new WatchRequest(selection, EVERYTHING, false, -1, id), Wire.open());
+        return watch(new WatchRequest(selection, EVERYTHING, EventText.TEXT, -1, id), Wire.open());
     }
 
     static Selection key(String key) {

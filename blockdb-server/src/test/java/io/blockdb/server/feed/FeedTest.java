@@ -150,7 +150,8 @@ final class FeedTest {
             Rights rights = table -> table.equals(secret)
                     ? Rights.Extent.NOTHING
                     : table.equals(open) ? Rights.Extent.WITH_VALUE : Rights.Extent.WITHOUT_VALUE;
-            Wire wire = db.watch(new WatchRequest(Selection.ofAllTables(), rights, true, -1, null), Wire.open());
+            Wire wire = db.watch(
+                    new WatchRequest(Selection.ofAllTables(), rights, EventText.BASE64, -1, null), Wire.open());
             db.database().put(secret, new byte[] {1}, new byte[] {1});
             db.database().createTable(EVENTS, TablePolicy.VERSIONED, false);
             db.database().put(EVENTS, new byte[] {2}, new byte[] {2});
@@ -184,7 +185,7 @@ final class FeedTest {
     }
 
     private static Reason refused(FeedFixture db, long from, @Nullable String id) {
-        WatchRequest request = new WatchRequest(FeedFixture.table(), FeedFixture.EVERYTHING, false, from, id);
+        WatchRequest request = new WatchRequest(FeedFixture.table(), FeedFixture.EVERYTHING, EventText.TEXT, from, id);
         return assertThrows(
                         WatchRefusedException.class,
                         () -> db.feed.watch(request, () -> {
@@ -324,7 +325,8 @@ final class FeedTest {
             }
         };
         try (FeedFixture db = FeedFixture.in(directory, limits)) {
-            Wire revoked = db.watch(new WatchRequest(FeedFixture.table(), rights, false, -1, null), Wire.open());
+            Wire revoked =
+                    db.watch(new WatchRequest(FeedFixture.table(), rights, EventText.TEXT, -1, null), Wire.open());
             Wire other = db.watch(FeedFixture.table(), -1);
             db.put("a", "1");
             revoked.awaitEvents(1);

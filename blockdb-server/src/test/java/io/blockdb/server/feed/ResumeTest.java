@@ -115,7 +115,9 @@ final class ResumeTest {
             int bytes = 60 + random.nextInt(20_000);
             Wire wire = random.nextInt(3) == 0 ? Wire.breaking(Runnable::run, bytes) : Wire.breaking(answers, bytes);
             try {
-                db.watch(new WatchRequest(selection, FeedFixture.EVERYTHING, false, id == null ? from : -1, id), wire);
+                db.watch(
+                        new WatchRequest(selection, FeedFixture.EVERYTHING, EventText.TEXT, id == null ? from : -1, id),
+                        wire);
             } catch (WatchRefusedException e) {
                 boolean early = e.reason() == Reason.BEYOND_THE_END && id == null;
                 assertTrue(early || e.reason() == Reason.NOT_READY, e::getMessage);

@@ -115,11 +115,11 @@ class ShardFeedTest {
     }
 
     private static WatchRequest request(Selection selection, long from) {
-        return new WatchRequest(selection, FeedFixture.EVERYTHING, false, from, null);
+        return new WatchRequest(selection, FeedFixture.EVERYTHING, EventText.TEXT, from, null);
     }
 
     private static WatchRequest after(@Nullable String id) {
-        return new WatchRequest(FeedFixture.table(), FeedFixture.EVERYTHING, false, 0, id);
+        return new WatchRequest(FeedFixture.table(), FeedFixture.EVERYTHING, EventText.TEXT, 0, id);
     }
 
     private Wire watch(WatchRequest request) throws Exception {
@@ -274,7 +274,7 @@ class ShardFeedTest {
         databases.get(2).createTable(VERSIONS, TablePolicy.VERSIONED, true);
         Rights few = table -> table.equals(VERSIONS) ? Rights.Extent.NOTHING : Rights.Extent.WITHOUT_VALUE;
         Wire all = watch(request(Selection.ofAllTables(), -1));
-        Wire limited = watch(new WatchRequest(Selection.ofAllTables(), few, false, -1, null));
+        Wire limited = watch(new WatchRequest(Selection.ofAllTables(), few, EventText.TEXT, -1, null));
         databases.get(2).put(VERSIONS, bytes("hidden"), bytes("v"));
         put(2, "shown");
         assertTrue(all.awaitEvents(2).events().get(1).data().contains("\"value\":\"shown\""));

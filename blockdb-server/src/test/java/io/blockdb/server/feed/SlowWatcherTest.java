@@ -32,7 +32,11 @@ final class SlowWatcherTest {
 
     private static WatchRequest all(FeedFixture db) {
         return new WatchRequest(
-                FeedFixture.table(), FeedFixture.EVERYTHING, false, db.ledger().entries(), null);
+                FeedFixture.table(),
+                FeedFixture.EVERYTHING,
+                EventText.TEXT,
+                db.ledger().entries(),
+                null);
     }
 
     private static void write(FeedFixture db, int from, int count) throws Exception {

@@ -31,7 +31,7 @@ final class TableWatchersTest {
     }
 
     private static Watcher watcher(Selection selection) {
-        WatchRequest request = new WatchRequest(selection, FeedFixture.EVERYTHING, false, -1, null);
+        WatchRequest request = new WatchRequest(selection, FeedFixture.EVERYTHING, EventText.TEXT, -1, null);
         return new Watcher(
                 request, Wire.open(), new HeapRoom(1, MemoryBudget.ofHeap().forRequest()), 1, new Nobody());
     }

@@ -2,6 +2,7 @@ package io.blockdb.server.feed;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.service.StoreException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -91,7 +92,7 @@ final class Wire implements Outlet {
     }
 
     @Override
-    public synchronized void end() {
+    public synchronized void end(StoreException cause) {
         ended = true;
         notifyAll();
     }

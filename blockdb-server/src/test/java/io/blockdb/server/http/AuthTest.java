@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import ch.qos.logback.core.AppenderBase;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
@@ -25,6 +25,7 @@ import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -44,7 +45,16 @@ class AuthTest {
     private RunningServer server;
     private final Map<String, String> tokens = new LinkedHashMap<>();
     private String adaId;
-    private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+
+    /** Threads of other tests in this process may log too, so the list must allow that. */
+    private final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
+
+    private final AppenderBase<ILoggingEvent> log = new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+            events.add(event);
+        }
+    };
 
     @BeforeEach
     void start() throws IOException {
@@ -390,7 +400,7 @@ class AuthTest {
         server.get("/api/v1/tables", "Authorization: Bearer " + tokens.get("reader") + "x");
         server.post("/api/v1/auth/login", "{\"username\":\"ada\",\"password\":\"" + PASSWORD + "\"}");
         server.post("/api/v1/auth/tokens", "{\"principal\":\"ada\"}", bearer("admin"));
-        List<String> lines = log.list.stream()
+        List<String> lines = events.stream()
                 .filter(event -> event.getLoggerName().equals("io.blockdb.audit"))
                 .map(ILoggingEvent::getFormattedMessage)
                 .toList();
@@ -402,9 +412,10 @@ class AuthTest {
         assertTrue(lines.get(2).contains("principal=" + adaId), lines.get(2));
         assertTrue(lines.get(4).contains("logged in"), lines.get(4));
         assertTrue(lines.get(5).contains("created token"), lines.get(5));
-        for (ILoggingEvent event : log.list) {
+        for (ILoggingEvent event : events) {
             String line = event.getFormattedMessage();
-            assertFalse(line.contains("\n"), line);
+            // This server has no Raft. What the timers of earlier tests log about it has several lines.
+            assertFalse(line.contains("\n") && !event.getLoggerName().startsWith("org.apache.ratis."), line);
             assertFalse(line.contains("bdb_") || line.contains("bds_"), line);
             assertFalse(line.contains(PASSWORD) || line.contains(secret) || line.contains("wrong password"), line);
         }

@@ -6,8 +6,10 @@ import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.net.Traffic;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.FaultyDisk;
 import io.blockdb.server.security.Gate;
@@ -55,9 +57,15 @@ final class FaultyServer implements AutoCloseable {
                         memory,
                         feed,
                         transactions,
+                        Ledgers.of(
+                                node,
+                                InstantSource.system(),
+                                warnings,
+                                config.database().backupDir()),
+                        Traffic.of(config, metrics),
                         new Monitoring(metrics, warnings, "1.2.3", System.nanoTime()),
                         InstantSource.system())
-                .server(null, more)
+                .server(null, more, null)
                 .start();
     }
 

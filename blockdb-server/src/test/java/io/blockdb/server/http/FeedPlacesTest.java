@@ -3,9 +3,12 @@ package io.blockdb.server.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.net.Answers;
+import io.blockdb.server.net.RequestLimits;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.eclipse.jetty.server.Handler;
@@ -35,7 +38,10 @@ class FeedPlacesTest {
     private final QueuedThreadPool threads = new QueuedThreadPool(THREADS);
     private final Server server = new Server(threads);
     private final LocalConnector connector = new LocalConnector(server);
-    private final FeedPlaces places = new FeedPlaces(1_000, FEEDS);
+    private final FeedPlaces places = new FeedPlaces(
+            1_000,
+            new RequestLimits(ServerConfig.of(Map.of("limits.watchers_per_address", Integer.toString(FEEDS)))
+                    .limits()));
 
     /** Opening a feed takes until the test allows it. */
     @BeforeEach

@@ -16,7 +16,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** A server on a free loopback port, with methods to send raw requests that a client library would correct. */
-final class RunningServer implements AutoCloseable {
+public final class RunningServer implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 20_000;
 
     /** Null if the server belongs to somebody else. */
@@ -30,12 +30,12 @@ final class RunningServer implements AutoCloseable {
     }
 
     /** A server that belongs to somebody else, on a loopback port. */
-    static RunningServer at(int port) {
+    public static RunningServer at(int port) {
         return new RunningServer(null, port);
     }
 
     /** A server with the default settings, except for some given by their full names. */
-    RunningServer(Path directory, Map<String, String> settings) throws IOException {
+    public RunningServer(Path directory, Map<String, String> settings) throws IOException {
         Map<String, String> all = new HashMap<>(settings);
         all.put("database.data_dir", directory.toString());
         all.putIfAbsent("server.port", "0");
@@ -47,12 +47,12 @@ final class RunningServer implements AutoCloseable {
         this(directory, Map.of());
     }
 
-    int port() {
+    public int port() {
         return port;
     }
 
     /** A response. */
-    record Answer(int status, String head, String body) {
+    public record Answer(int status, String head, String body) {
         String header(String name) {
             for (String line : head.split("\r\n", -1)) {
                 if (line.regionMatches(true, 0, name + ":", 0, name.length() + 1)) {
@@ -80,11 +80,11 @@ final class RunningServer implements AutoCloseable {
         }
     }
 
-    Answer get(String path, String... headers) throws IOException {
+    public Answer get(String path, String... headers) throws IOException {
         return send("GET", path, null, headers);
     }
 
-    Answer post(String path, String body, String... headers) throws IOException {
+    public Answer post(String path, String body, String... headers) throws IOException {
         return send("POST", path, body, headers);
     }
 

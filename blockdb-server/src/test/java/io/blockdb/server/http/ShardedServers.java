@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Members of a cluster with shards, in this process and on loopback ports. The first one starts as a cluster of one. */
-final class ShardedServers implements AutoCloseable {
+public final class ShardedServers implements AutoCloseable {
     private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(3);
 
     private final Path root;
@@ -27,14 +27,14 @@ final class ShardedServers implements AutoCloseable {
     private final Map<String, String> settings;
     private final List<RunningServer> members = new ArrayList<>();
 
-    ShardedServers(Path root, int shards, Map<String, String> settings) throws IOException {
+    public ShardedServers(Path root, int shards, Map<String, String> settings) throws IOException {
         this.root = root;
         this.shards = shards;
         this.settings = settings;
         start(Map.of());
     }
 
-    RunningServer member(int number) {
+    public RunningServer member(int number) {
         return members.get(number);
     }
 
@@ -47,7 +47,7 @@ final class ShardedServers implements AutoCloseable {
      *
      * @param credentials a header, if the cluster needs one
      */
-    void growTo(int count, String... credentials) throws Exception {
+    public void growTo(int count, String... credentials) throws Exception {
         while (members.size() < count) {
             start(Map.of("cluster.join", "127.0.0.1:" + member(0).port()));
         }
@@ -65,7 +65,7 @@ final class ShardedServers implements AutoCloseable {
                                 .contains("\"moves\":[]"));
     }
 
-    boolean holds(int member, int shard) {
+    public boolean holds(int member, int shard) {
         return shard == 0 || Files.exists(directory(member).resolve("shards/" + shard));
     }
 
@@ -86,7 +86,7 @@ final class ShardedServers implements AutoCloseable {
                 .orElseThrow();
     }
 
-    static void await(String what, Callable<Boolean> condition) throws Exception {
+    public static void await(String what, Callable<Boolean> condition) throws Exception {
         long begin = System.nanoTime();
         while (!condition.call()) {
             assertTrue(System.nanoTime() - begin < PATIENCE_NANOS, what);

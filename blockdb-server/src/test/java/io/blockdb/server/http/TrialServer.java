@@ -7,10 +7,14 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.DatabaseSource;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
+import io.blockdb.server.grpc.GrpcServer;
+import io.blockdb.server.grpc.Services;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.net.Traffic;
 import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.ErasedOn;
@@ -35,7 +39,7 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /** A server whose node can be made to fail in ways that cannot be provoked in a real database. */
-final class TrialServer implements AutoCloseable {
+public final class TrialServer implements AutoCloseable {
     /** Methods that concern the node itself, not its database. */
     private static final Set<String> OF_ITSELF = Set.of(
             "shards",
@@ -56,12 +60,13 @@ final class TrialServer implements AutoCloseable {
 
     private static final Set<String> MEMBERSHIP = Set.of("addMember", "removeMember");
 
-    final MemoryBudget memory = MemoryBudget.ofHeap();
+    public final MemoryBudget memory = MemoryBudget.ofHeap();
 
     private final Node node;
     private final Metrics metrics;
     private final Feed feed;
     private final OpenTransactions transactions;
+    private final GrpcServer grpc;
     private final HttpServer http;
     private volatile @Nullable Throwable failure;
     private volatile boolean writesOnly;
@@ -69,7 +74,7 @@ final class TrialServer implements AutoCloseable {
     private volatile @Nullable Hold hold;
 
     /** Blocks calls from a class to the database until it is released. */
-    record Hold(Class<?> who, CountDownLatch reached, CountDownLatch over) implements AutoCloseable {
+    public record Hold(Class<?> who, CountDownLatch reached, CountDownLatch over) implements AutoCloseable {
         Hold(Class<?> who) {
             this(who, new CountDownLatch(1), new CountDownLatch(1));
         }
@@ -85,7 +90,7 @@ final class TrialServer implements AutoCloseable {
     }
 
     /** A server with the default settings, except for some given by their full names. */
-    TrialServer(Path directory, Map<String, String> settings) throws IOException {
+    public TrialServer(Path directory, Map<String, String> settings) throws IOException {
         node = EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
         Node failing = (Node) Proxy.newProxyInstance(
                 Node.class.getClassLoader(), new Class<?>[] {Node.class}, (self, method, arguments) -> {
@@ -134,8 +139,17 @@ final class TrialServer implements AutoCloseable {
         Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
 
         transactions = new OpenTransactions(failing, config.limits(), memory);
-        http = new Api(config, failing, gate, memory, feed, transactions, monitoring, clock)
-                .server(null, List.of())
+        Ledgers ledgers = Ledgers.of(failing, clock, warnings, config.database().backupDir());
+        Traffic traffic = Traffic.of(config, metrics);
+        grpc = new GrpcServer(
+                config,
+                traffic,
+                failing,
+                gate,
+                memory,
+                new Services(config, failing, feed, transactions, ledgers.proofs(), traffic.limits()));
+        http = new Api(config, failing, gate, memory, feed, transactions, ledgers, traffic, monitoring, clock)
+                .server(null, List.of(), grpc)
                 .start();
     }
 
@@ -157,7 +171,7 @@ final class TrialServer implements AutoCloseable {
         return !OF_ITSELF.contains(method) || (method.equals("cluster") && thrown instanceof RuntimeException);
     }
 
-    Node node() {
+    public Node node() {
         return node;
     }
 
@@ -165,7 +179,7 @@ final class TrialServer implements AutoCloseable {
         return http.routes();
     }
 
-    int port() {
+    public int port() {
         return http.port();
     }
 
@@ -191,7 +205,7 @@ final class TrialServer implements AutoCloseable {
     }
 
     /** Blocks the next call from a class to the database. */
-    Hold holdNext(Class<?> who) {
+    public Hold holdNext(Class<?> who) {
         Hold held = new Hold(who);
         hold = held;
         return held;
@@ -200,6 +214,7 @@ final class TrialServer implements AutoCloseable {
     @Override
     public void close() throws IOException {
         feed.close();
+        grpc.stop();
         http.close();
         transactions.close();
         metrics.close();

@@ -1,6 +1,7 @@
 package io.blockdb.server.http.json;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.server.net.Shown;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Revision;
+import io.blockdb.server.net.Shown;
 import io.blockdb.service.Entry;
 import io.blockdb.service.Place;
 import java.io.IOException;

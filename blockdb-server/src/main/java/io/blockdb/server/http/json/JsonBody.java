@@ -3,6 +3,7 @@ package io.blockdb.server.http.json;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.blockdb.server.net.Shown;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

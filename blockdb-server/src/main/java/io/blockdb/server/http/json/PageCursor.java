@@ -1,5 +1,6 @@
 package io.blockdb.server.http.json;
 
+import io.blockdb.server.net.Shown;
 import io.blockdb.service.Cut;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

@@ -7,6 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.net.Shown;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;

@@ -6,6 +6,8 @@ import io.blockdb.server.http.HttpServer;
 import io.blockdb.server.http.Relay;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.ledgers.Ledgers;
+import io.blockdb.server.net.Http2Face;
+import io.blockdb.server.net.Traffic;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Gate;
 import io.blockdb.server.security.tls.Certificates;
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param memory what clients may take
  * @param feed the live feed
  * @param transactions the transactions that clients have begun
+ * @param ledgers proofs, reports and upkeep
+ * @param traffic the threads, limits and log of its port
  * @param monitoring the sources of health and metrics
  * @param clock the clock that decides when tokens expire
  */
@@ -37,6 +41,8 @@ public record Api(
         MemoryBudget memory,
         Feed feed,
         OpenTransactions transactions,
+        Ledgers ledgers,
+        Traffic traffic,
         Monitoring monitoring,
         InstantSource clock) {
     /**
@@ -44,15 +50,21 @@ public record Api(
      *
      * @param certificates the certificates for TLS; null: no TLS
      * @param more further routes
+     * @param grpc takes the connections of HTTP/2; null if they are refused
      */
-    public HttpServer server(@Nullable Certificates certificates, List<Route> more) {
+    public HttpServer server(@Nullable Certificates certificates, List<Route> more, @Nullable Http2Face grpc) {
         return new HttpServer(
-                config, certificates, node, gate, memory, monitoring.metrics(), answers -> site(answers, more));
+                config,
+                certificates,
+                node,
+                gate,
+                memory,
+                monitoring.metrics(),
+                traffic,
+                answers -> site(answers, more, grpc));
     }
 
-    private HttpServer.Site site(Executor answers, List<Route> more) {
-        Ledgers ledgers =
-                Ledgers.of(node, clock, monitoring.warnings(), config.database().backupDir());
+    private HttpServer.Site site(Executor answers, List<Route> more, @Nullable Http2Face grpc) {
         Duration timeout = config.server().requestTimeout();
         Relay relay = new Relay(ledgers.holders());
         Targets targets = new Targets(ledgers.holders(), relay);
@@ -82,6 +94,6 @@ public record Api(
                         more)
                 .flatMap(List::stream)
                 .toList();
-        return new HttpServer.Site(routes, docs.parameters(), relay);
+        return new HttpServer.Site(routes, docs.parameters(), relay, grpc);
     }
 }

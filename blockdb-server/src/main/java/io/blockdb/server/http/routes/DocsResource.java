@@ -6,7 +6,7 @@ import io.blockdb.server.http.Replies;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.WebFile;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;

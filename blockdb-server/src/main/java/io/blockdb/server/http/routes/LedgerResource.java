@@ -16,7 +16,6 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.Problem;
 import io.blockdb.server.http.json.Records;
-import io.blockdb.server.http.json.Shown;
 import io.blockdb.server.ledgers.Proofs;
 import io.blockdb.server.ledgers.Prover;
 import io.blockdb.server.ledgers.Target;
@@ -26,7 +25,6 @@ import io.javalin.http.HandlerType;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -38,7 +36,6 @@ import java.util.stream.Collectors;
 record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
     private static final String PATH = "/api/v1/ledger";
     private static final String NOTE_TYPE = "text/plain; charset=utf-8";
-    private static final Pattern TRANSACTION = Pattern.compile("[!-~]{1,128}");
 
     List<Route> routes() {
         return List.of(
@@ -104,13 +101,7 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
         String id = ctx.pathParam("tx_id");
         boolean cosigned = Asked.truth(ctx, "cosigned");
         RequestMemory.of(ctx).awaitTurn();
-        Bundle bundle = TRANSACTION.matcher(id).matches() ? proofs.bundle(Asked.guard(ctx), id, cosigned) : null;
-        if (bundle == null) {
-            throw new Problem(
-                    Problem.Kind.NOT_FOUND,
-                    "no ledger has a commit of transaction '" + Shown.text(id)
-                            + "': it is unknown, open or aborted, or it has written nothing");
-        }
+        Bundle bundle = proofs.bundle(Asked.guard(ctx), id, cosigned);
         Replies.bytes(ctx, Negotiation.JSON, bundle.toJson().getBytes(StandardCharsets.UTF_8));
     }
 

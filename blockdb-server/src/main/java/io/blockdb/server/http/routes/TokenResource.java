@@ -12,7 +12,7 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.JsonBody;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import io.blockdb.server.security.Gate;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;

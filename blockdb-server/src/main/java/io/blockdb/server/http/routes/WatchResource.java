@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
+import io.blockdb.server.feed.EventText;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.Rights;
 import io.blockdb.server.feed.Selection;
@@ -11,6 +12,8 @@ import io.blockdb.server.http.Asked;
 import io.blockdb.server.http.EventStream;
 import io.blockdb.server.http.FeedPlaces;
 import io.blockdb.server.http.Negotiation;
+import io.blockdb.server.http.Problems;
+import io.blockdb.server.http.RequestIds;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.Routes;
@@ -18,7 +21,6 @@ import io.blockdb.server.http.TablePaths;
 import io.blockdb.server.http.json.ByteText;
 import io.blockdb.server.http.json.Names;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.security.GuardedStore;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -61,40 +63,16 @@ public record WatchResource(Feed feed) {
         answer(ctx, selection, true, -1);
     }
 
-    /** Restricts a watch to one shard if its key, its table or {@code ledger} belongs to one. */
-    private static WatchRequest narrowed(Context ctx, WatchRequest request) throws IOException {
-        GuardedStore store = Asked.guard(ctx).store();
-        List<String> ledgers = store.ledgers();
-        int named = Targets.named(ctx);
-        boolean namesLedger = ctx.queryParam("ledger") != null;
-        TableName table = request.selection().table();
-        byte[] key = request.selection().key();
-        if (table != null && !table.isSystem() && key != null) {
-            int shard = store.shardOf(table, key);
-            if (namesLedger && named != shard) {
-                throw Problem.invalid("the key belongs to ledger " + ledgers.get(shard) + ", not to "
-                        + ledgers.get(named) + ": omit ledger");
-            }
-            return request.inShard(shard);
-        }
-        if (namesLedger || ledgers.size() == 1 || (table != null && table.isSystem())) {
-            return request.inShard(named);
-        }
-        if (request.from() > 0 && request.lastEventId() == null) {
-            throw Problem.invalid("from=" + request.from() + " needs one ledger, because each of the " + ledgers.size()
-                    + " shards has its own sequence numbers: name a ledger or a key, or start from 0");
-        }
-        return request;
-    }
-
     private void answer(Context ctx, Selection selection, boolean values, long from) throws IOException {
         WatchRequest asked = new WatchRequest(
                 selection,
                 Rights.of(Asked.guard(ctx), selection, values),
-                Asked.encoding(ctx) == ByteText.BASE64,
+                Asked.encoding(ctx) == ByteText.BASE64 ? EventText.BASE64 : EventText.TEXT,
                 from,
                 lastEventId(ctx));
-        WatchRequest request = narrowed(ctx, asked);
+        WatchRequest request = asked.narrowed(
+                Asked.guard(ctx).store(),
+                ctx.queryParam("ledger") == null ? WatchRequest.ALL_SHARDS : Targets.named(ctx));
         if (ctx.method().equals(HandlerType.HEAD)) {
             EventStream.headers(ctx);
             return;
@@ -113,22 +91,14 @@ public record WatchResource(Feed feed) {
                 return stream[0] = EventStream.begin(ctx);
             });
         } catch (WatchRefusedException e) {
-            throw refused(ctx, e);
+            throw e.reason() == WatchRefusedException.Reason.TOO_MANY
+                    ? FeedPlaces.refuse(ctx, String.valueOf(e.getMessage()))
+                    : Problems.of(e, RequestIds.of(ctx));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
         stream[0].whenLost(watch::lost);
         return stream[0].over();
-    }
-
-    private static Problem refused(Context ctx, WatchRefusedException e) {
-        String message = String.valueOf(e.getMessage());
-        return switch (e.reason()) {
-            case MALFORMED -> Problem.invalid(message);
-            case OTHER_LEDGER, BEYOND_THE_END, OTHER_HISTORY -> new Problem(Problem.Kind.CONFLICT, message);
-            case TOO_MANY -> FeedPlaces.refuse(ctx, message);
-            case NOT_READY -> new Problem(Problem.Kind.NOT_READY, message).retryAfter(1);
-        };
     }
 
     private static Selection selection(Context ctx) {

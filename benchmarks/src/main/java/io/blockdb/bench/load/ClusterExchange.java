@@ -1,0 +1,23 @@
+package io.blockdb.bench.load;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/**
+ * The protocol of one connection, with one request at a time. It does only what the comparison needs, so that the load
+ * takes little processor time from the servers.
+ */
+interface ClusterExchange {
+    /** What has arrived so far. */
+    enum Answer {
+        INCOMPLETE,
+        OK,
+        REFUSED
+    }
+
+    /** Appends the next request. */
+    void request(ByteBuffer out, ClusterEntries entries);
+
+    /** Takes what is complete of an answer, and appends what the protocol wants in return. */
+    Answer take(ByteBuffer in, ByteBuffer out) throws IOException;
+}

@@ -1,0 +1,19 @@
+package io.blockdb.bench.load;
+
+/** How the load speaks to a server. */
+public enum Protocol {
+    /** gRPC to etcd. */
+    ETCD,
+    /** JSON over HTTP/1.1 to BlockDB. */
+    HTTP,
+    /** gRPC to BlockDB. */
+    GRPC;
+
+    ClusterExchange exchange(ClusterWork work) {
+        return switch (this) {
+            case ETCD -> GrpcExchange.etcd(work);
+            case HTTP -> new HttpExchange(work);
+            case GRPC -> GrpcExchange.blockdb(work);
+        };
+    }
+}

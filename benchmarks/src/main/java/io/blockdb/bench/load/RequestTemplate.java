@@ -1,0 +1,69 @@
+package io.blockdb.bench.load;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The bytes of a request, in which only keys and values change. They have fixed lengths, so nothing else moves. */
+final class RequestTemplate {
+    private final ByteArrayOutputStream building = new ByteArrayOutputStream();
+    private final List<Integer> keys = new ArrayList<>();
+    private final List<Integer> values = new ArrayList<>();
+    private byte[] bytes = {};
+
+    RequestTemplate text(String text) {
+        building.writeBytes(text.getBytes(StandardCharsets.US_ASCII));
+        return this;
+    }
+
+    RequestTemplate bytes(int... more) {
+        for (int b : more) {
+            building.write(b);
+        }
+        return this;
+    }
+
+    /** Leaves room for a key. */
+    RequestTemplate key() {
+        keys.add(building.size());
+        building.writeBytes(new byte[ClusterEntries.KEY_BYTES]);
+        return this;
+    }
+
+    /** Leaves room for a value. */
+    RequestTemplate value() {
+        values.add(building.size());
+        building.writeBytes(new byte[ClusterEntries.VALUE_BYTES]);
+        return this;
+    }
+
+    /** Appends another template. */
+    RequestTemplate add(RequestTemplate other) {
+        int begin = building.size();
+        other.keys.forEach(at -> keys.add(begin + at));
+        other.values.forEach(at -> values.add(begin + at));
+        building.writeBytes(other.building.toByteArray());
+        return this;
+    }
+
+    int length() {
+        return building.size();
+    }
+
+    /** Writes a request with the next entries. */
+    void write(ByteBuffer out, ClusterEntries entries) {
+        if (bytes.length != building.size()) {
+            bytes = building.toByteArray();
+        }
+        int begin = out.position();
+        out.put(bytes);
+        for (int at : keys) {
+            entries.key(out, begin + at);
+        }
+        for (int at : values) {
+            entries.value(out, begin + at);
+        }
+    }
+}

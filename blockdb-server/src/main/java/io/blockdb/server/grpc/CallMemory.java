@@ -1,0 +1,54 @@
+package io.blockdb.server.grpc;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.StoreException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the memory of one call against the server's budget. A small amount is free, because the number of calls limits
+ * that. So small calls get through while large ones use up the budget.
+ *
+ * <p>Threading: any thread.
+ */
+final class CallMemory {
+    private static final int FREE = 16 << 10;
+
+    private final MemoryBudget budget;
+
+    @GuardedBy("this")
+    private MemoryBudget.@Nullable Account account;
+
+    @GuardedBy("this")
+    private long used;
+
+    CallMemory(MemoryBudget budget) {
+        this.budget = budget;
+    }
+
+    /** @throws StoreException if the bytes are not available */
+    synchronized void take(long bytes) {
+        long missing = counted(used + bytes) - counted(used);
+        if (missing > 0) {
+            account = account == null ? budget.forRequest() : account;
+            account.take(missing, "this call");
+        }
+        used += bytes;
+    }
+
+    synchronized void give(long bytes) {
+        if (account != null) {
+            account.give(counted(used) - counted(used - bytes));
+        }
+        used -= bytes;
+    }
+
+    /** One call of the largest size always fits if no other one takes memory. */
+    private long counted(long bytes) {
+        return Math.min(Math.max(0, bytes - FREE), budget.largest());
+    }
+
+    synchronized long used() {
+        return used;
+    }
+}

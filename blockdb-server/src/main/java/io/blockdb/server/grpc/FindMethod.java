@@ -1,0 +1,199 @@
+package io.blockdb.server.grpc;
+
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import io.blockdb.db.Hits;
+import io.blockdb.db.Query;
+import io.blockdb.server.net.RequestLimits;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.service.Deadline;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Matches;
+import io.blockdb.service.Moment;
+import io.blockdb.v1.FindRequest;
+import io.blockdb.v1.FindResponse;
+import io.blockdb.v1.Gap;
+import io.blockdb.v1.Group;
+import io.blockdb.v1.Hit;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Searches a table by the fields of its JSON values.
+ *
+ * @param timeout how long the search of one page may take
+ */
+record FindMethod(Asked asked, Duration timeout, RequestLimits requests) {
+    /** The values that a page of a search may hold. */
+    private static final int KEPT_BYTES = 1 << 20;
+
+    List<Method> methods() {
+        return List.of(Method.streaming(Method.named("Find"), Method.Access.READ, FindRequest.parser(), this::find));
+    }
+
+    private CompletableFuture<Void> find(Call call, FindRequest request) throws IOException {
+        Query query = query(request);
+        GuardedStore store = Asked.store(call, query.table());
+        Search search = new Search(this, call, query, request);
+        return store.read(Asked.at(call, store, request.getOptions(), false))
+                .thenCompose(moment -> call.repeat(() -> {
+                    store.check(query.table(), false);
+                    return search.next(moment);
+                }));
+    }
+
+    private static Query query(FindRequest request) {
+        Query query = Query.of(Asked.table(request.getTable()));
+        query = read("where", request.getWhere(), query::where);
+        query = read("order", request.getOrder(), query::order);
+        query = read("fields", request.getFields(), query::fields);
+        query = read("group_by", request.getGroupBy(), query::groupBy);
+        query = read("sum", request.getSum(), query::sum);
+        query = read("min", request.getMin(), query::min);
+        query = read("max", request.getMax(), query::max);
+        if (query.isGrouped() && !query.order().isBlank()) {
+            throw new IllegalArgumentException(
+                    "order cannot be combined with group_by, sum, min or max: groups come in the order of their values");
+        }
+        query = request.getNoIndex() ? query.withoutIndex() : query;
+        return request.getCount() ? query.counting() : query;
+    }
+
+    private static Query read(String name, String text, Function<String, Query> reader) {
+        try {
+            return reader.apply(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(name + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** A search in progress. One page of the store may become several messages. One thread at a time uses it. */
+    private static final class Search {
+        private final FindMethod method;
+        private final Call call;
+        private final Query query;
+        private final Detail detail;
+        private final Queue<Matches.Hit> hits = new ArrayDeque<>();
+        private final Queue<Hits.Group> groups = new ArrayDeque<>();
+        private byte @Nullable [] position;
+        private String index = "";
+        private long left;
+
+        Search(FindMethod method, Call call, Query query, FindRequest request) {
+            this.method = method;
+            this.call = call;
+            this.query = query;
+            this.detail = Asked.detail(request.getDetail());
+            this.left = Asked.limit(request.getLimit());
+        }
+
+        /** Sends the next message, and completes with whether another one follows. */
+        CompletableFuture<Boolean> next(Moment moment) throws IOException {
+            FindResponse.Builder answer = FindResponse.newBuilder();
+            if (hits.isEmpty() && groups.isEmpty()) {
+                search(moment, answer);
+            }
+            int bytes = 0;
+            while (!hits.isEmpty()) {
+                Hit hit = hit(hits.element());
+                bytes += hit.getSerializedSize();
+                if (bytes > Messages.PAGE_BYTES && answer.getHitsCount() > 0) {
+                    break;
+                }
+                hits.remove();
+                answer.addHits(hit);
+            }
+            while (!groups.isEmpty() && bytes < Messages.PAGE_BYTES) {
+                Hits.Group next = groups.remove();
+                Group group = Group.newBuilder()
+                        .setCount(next.count())
+                        .putAllValues(texts(next.values()))
+                        .build();
+                bytes += group.getSerializedSize();
+                answer.addGroups(group);
+            }
+            boolean waiting = !hits.isEmpty() || !groups.isEmpty();
+            call.memory().take(waiting ? kept() : 0);
+            return call.send(answer.setIndex(index)
+                            .setAt(moment.cut().toString())
+                            .build())
+                    .thenApply(sent -> waiting || (position != null && left > 0));
+        }
+
+        /** The memory of what is not sent yet. */
+        private long kept() {
+            return KEPT_BYTES
+                    + hits.stream()
+                            .mapToLong(hit -> hit.key().length + hit.position().length)
+                            .sum()
+                    + groups.stream()
+                            .mapToLong(group -> 2L * group.position().length)
+                            .sum();
+        }
+
+        private void search(Moment moment, FindResponse.Builder answer) throws IOException {
+            Query page = query.limit((int) Math.min(left, method.asked.limits().pageEntries()))
+                    .after(position);
+            Deadline deadline = new Deadline(method.timeout);
+            Runnable endTurn = method.requests.awaitTurn();
+            Matches found;
+            try {
+                found = moment.find(
+                        page, detail == Detail.KEY && !query.fields().isEmpty() ? Detail.VALUE : detail, () -> {
+                            deadline.run();
+                            call.check();
+                        });
+            } finally {
+                endTurn.run();
+            }
+            hits.addAll(found.hits());
+            groups.addAll(found.groups());
+            left -= hits.size() + groups.size();
+            position = found.next();
+            index = Objects.requireNonNullElse(found.index(), "");
+            if (query.isCounting() || query.isGrouped()) {
+                answer.setCount(found.count());
+            }
+            found.gaps()
+                    .forEach(gap -> answer.addGaps(Gap.newBuilder()
+                            .setField(gap.field())
+                            .setMissing(gap.missing())
+                            .setUnreadable(gap.unreadable())
+                            .setKey(Objects.requireNonNullElse(gap.key(), ""))
+                            .setNearest(Objects.requireNonNullElse(gap.nearest(), ""))));
+        }
+
+        private Hit hit(Matches.Hit hit) throws IOException {
+            Hit.Builder shown = Hit.newBuilder().setEntry(Messages.key(query.table(), hit.key(), hit.sequence()));
+            if (detail == Detail.KEY && query.fields().isEmpty()) {
+                return shown.build();
+            }
+            Entry entry = hit.entry().run();
+            if (!query.fields().isEmpty()) {
+                shown.putAllFields(texts(query.select(entry.revision().value())));
+            }
+            return (detail == Detail.KEY ? shown : shown.setEntry(Messages.entry(entry))).build();
+        }
+
+        /** Each value as JSON text. */
+        private static Map<String, String> texts(Map<String, @Nullable Object> values) {
+            Map<String, String> texts = new LinkedHashMap<>();
+            values.forEach((name, value) -> texts.put(
+                    name,
+                    value instanceof String text
+                            ? '"' + new String(JsonStringEncoder.getInstance().quoteAsString(text)) + '"'
+                            : value instanceof BigDecimal number ? number.toPlainString() : String.valueOf(value)));
+            return texts;
+        }
+    }
+}

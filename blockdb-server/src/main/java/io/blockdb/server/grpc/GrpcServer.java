@@ -1,0 +1,223 @@
+package io.blockdb.server.grpc;
+
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.net.Answers;
+import io.blockdb.server.net.Http2Face;
+import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.Traffic;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.security.Caller;
+import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.RequestFacts;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.eclipse.jetty.http.HttpFields;
+import org.eclipse.jetty.http.HttpHeader;
+import org.eclipse.jetty.http.HttpMethod;
+import org.eclipse.jetty.http.MetaData;
+import org.eclipse.jetty.http2.HTTP2Stream;
+import org.eclipse.jetty.http2.api.Stream;
+import org.eclipse.jetty.http2.frames.HeadersFrame;
+import org.eclipse.jetty.http2.frames.ResetFrame;
+import org.eclipse.jetty.util.Callback;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes the calls of all connections of HTTP/2, admits them, and runs their methods.
+ *
+ * <p>Each connection belongs to one of a few lanes. A lane runs short tasks one after the other, on a thread of the HTTP
+ * server. So a put or a get changes its thread only once, and many of them share that change.
+ *
+ * <p>Threading: any thread.
+ */
+public final class GrpcServer implements Http2Face {
+    private static final long LOOK_MILLIS = 100;
+    private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");
+    private static final Pattern TYPE = Pattern.compile("application/grpc(\\+proto)?(;.*)?");
+
+    final ServerConfig.Limits limits;
+    final Duration requestTimeout;
+    final Traffic traffic;
+    final Executor threads;
+    final Node node;
+    final Gate gate;
+    final MemoryBudget memory;
+    final boolean waitsForMembers;
+
+    private final Supplier<Map<String, Method>> services;
+    private final List<Executor> lanes;
+    private final AtomicInteger connections = new AtomicInteger();
+
+    private final Set<Call> calls = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean looking = new AtomicBoolean();
+
+    /** By path. They are made for the first call, because loading their classes would delay the start. */
+    private volatile @Nullable Map<String, Method> methods;
+
+    private volatile boolean stopping;
+
+    /** A server that answers once the HTTP server hands it connections. */
+    public GrpcServer(
+            ServerConfig config, Traffic traffic, Node node, Gate gate, MemoryBudget memory, Services services) {
+        this(config, traffic, node, gate, memory, services::methods);
+    }
+
+    GrpcServer(
+            ServerConfig config,
+            Traffic traffic,
+            Node node,
+            Gate gate,
+            MemoryBudget memory,
+            Supplier<Map<String, Method>> services) {
+        this.limits = config.limits();
+        this.requestTimeout = config.server().requestTimeout();
+        this.traffic = traffic;
+        this.threads = traffic.threads();
+        this.node = node;
+        this.gate = gate;
+        this.memory = memory;
+        this.services = services;
+        this.waitsForMembers = gate.guard(new RequestFacts("", "", "", "", null), Caller.NOBODY, threads)
+                .store()
+                .waitsForMembers();
+        this.lanes = IntStream.range(0, Runtime.getRuntime().availableProcessors())
+                .<Executor>mapToObj(i -> new Answers(threads, 1))
+                .toList();
+    }
+
+    @Override
+    public BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source) {
+        Line line = new Line(lanes.get(Math.floorMod(connections.getAndIncrement(), lanes.size())), source);
+        return (stream, frame) -> begin(line, stream, frame);
+    }
+
+    private Stream.Listener begin(Line line, Stream stream, HeadersFrame frame) {
+        MetaData.Request request = (MetaData.Request) frame.getMetaData();
+        HttpFields headers = request.getHttpFields();
+        String type = headers.get(HttpHeader.CONTENT_TYPE);
+        if (!HttpMethod.POST.is(request.getMethod())
+                || type == null
+                || !TYPE.matcher(type).matches()) {
+            // The routes need HTTP/1.1, and clients that know this error try that by themselves.
+            stream.reset(
+                    new ResetFrame(stream.getId(), org.eclipse.jetty.http2.ErrorCode.HTTP_1_1_REQUIRED_ERROR.code),
+                    Callback.NOOP);
+            return Stream.Listener.AUTO_DISCARD;
+        }
+
+        String path = String.valueOf(request.getHttpURI().getPath());
+        RequestFacts facts = new RequestFacts(
+                traffic.log().id(headers.get("x-request-id")),
+                "POST",
+                path,
+                line.source,
+                headers.get(HttpHeader.AUTHORIZATION));
+        Method method = methods().get(path);
+        String encoding = headers.get("grpc-encoding");
+        Call call = new Call(this, line, (HTTP2Stream) stream, facts, method, "gzip".equals(encoding));
+        calls.add(call);
+        lookLater();
+        // Checking a password takes a while.
+        Executor executor =
+                facts.authorization() == null || facts.authorization().startsWith("Bearer ") ? line.lane : threads;
+        CompletableFuture<?> unused = Task.start(() -> {
+                    Method checked = check(call, method, encoding, headers.get("grpc-timeout"));
+                    return Task.startIn(executor, () -> run(call, checked).thenRun(() -> {}));
+                })
+                .whenComplete((done, failure) -> call.finish(failure));
+        return call;
+    }
+
+    private Map<String, Method> methods() {
+        Map<String, Method> known = methods;
+        if (known == null) {
+            known = services.get();
+            methods = known;
+        }
+        return known;
+    }
+
+    /** Refuses a call that cannot be served, and counts it otherwise. */
+    private Method check(Call call, @Nullable Method method, @Nullable String encoding, @Nullable String timeout) {
+        if (method == null) {
+            throw Status.Failure.unimplemented(
+                    "there is no method " + Shown.text(call.facts().path()) + ": see blockdb.proto");
+        }
+        if (encoding != null && !encoding.equals("gzip") && !encoding.equals("identity")) {
+            throw Status.Failure.unimplemented(
+                    "the compression " + Shown.text(encoding) + " is not supported: use gzip");
+        }
+        if (timeout != null) {
+            call.limit(nanos(timeout));
+        }
+        // Health checks must get through especially when the server is overloaded.
+        if (method.access() != Method.Access.OPEN || method.descriptor().isServerStreaming()) {
+            call.takePlace();
+        }
+        return method;
+    }
+
+    private static long nanos(String timeout) {
+        Matcher parts = TIMEOUT.matcher(timeout);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException(
+                    "grpc-timeout must be a number and a unit, such as 500m; is " + Shown.text(timeout));
+        }
+        TimeUnit unit = switch (parts.group(2)) {
+            case "H" -> TimeUnit.HOURS;
+            case "M" -> TimeUnit.MINUTES;
+            case "S" -> TimeUnit.SECONDS;
+            case "m" -> TimeUnit.MILLISECONDS;
+            case "u" -> TimeUnit.MICROSECONDS;
+            default -> TimeUnit.NANOSECONDS;
+        };
+        return unit.toNanos(Long.parseLong(parts.group(1)));
+    }
+
+    private CompletableFuture<?> run(Call call, Method method) throws IOException {
+        if (method.access() != Method.Access.OPEN) {
+            Caller caller = gate.admit(call.facts(), method.access() == Method.Access.READ);
+            call.admit(gate.guard(call.facts(), caller, call.workers()));
+        }
+        return method.handler().handle(call);
+    }
+
+    void forget(Call call) {
+        calls.remove(call);
+    }
+
+    /** Looks after the time limits of all calls together, and only while there are some. */
+    private void lookLater() {
+        if (!looking.get() && !looking.getAndSet(true)) {
+            CompletableFuture.delayedExecutor(LOOK_MILLIS, TimeUnit.MILLISECONDS, lanes.get(0))
+                    .execute(() -> {
+                        looking.set(false);
+                        calls.forEach(call -> call.look(stopping));
+                        if (!calls.isEmpty()) {
+                            lookLater();
+                        }
+                    });
+        }
+    }
+
+    /** Begins to end all streams, because the server stops. Other calls may finish. */
+    public void stop() {
+        stopping = true;
+    }
+}

@@ -1,0 +1,71 @@
+package io.blockdb.server.grpc;
+
+import com.google.protobuf.Descriptors.ServiceDescriptor;
+import io.blockdb.server.node.Node;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import io.blockdb.v1.BlockDbProto;
+import io.blockdb.v1.standard.HealthCheckRequest;
+import io.blockdb.v1.standard.HealthCheckResponse;
+import io.blockdb.v1.standard.HealthCheckResponse.ServingStatus;
+import io.blockdb.v1.standard.HealthProto;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** gRPC's standard health service. It answers as {@code /health/ready} does, or as {@code /health/live}. */
+record HealthMethods(Node node) {
+    /** The name to probe if a server that is recovering must not be restarted. */
+    private static final String LIVENESS = "liveness";
+
+    private static final long LOOK_SECONDS = 1;
+
+    List<Method> methods() {
+        ServiceDescriptor service = HealthProto.getDescriptor().getServices().get(0);
+        return List.of(
+                Method.unary(
+                        service.findMethodByName("Check"),
+                        Method.Access.OPEN,
+                        HealthCheckRequest.parser(),
+                        this::check),
+                Method.streaming(
+                        service.findMethodByName("Watch"),
+                        Method.Access.OPEN,
+                        HealthCheckRequest.parser(),
+                        this::watch));
+    }
+
+    private ServingStatus status(String service) {
+        if (service.equals(LIVENESS)) {
+            return ServingStatus.SERVING;
+        }
+        if (!service.isEmpty()
+                && !service.equals(
+                        BlockDbProto.getDescriptor().getServices().get(0).getFullName())) {
+            return ServingStatus.SERVICE_UNKNOWN;
+        }
+        return node.status().ready() && node.unready().isEmpty() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
+    }
+
+    private CompletableFuture<HealthCheckResponse> check(Call call, HealthCheckRequest request) {
+        ServingStatus status = status(request.getService());
+        if (status == ServingStatus.SERVICE_UNKNOWN) {
+            throw new StoreException(ErrorCode.NOT_FOUND, "there is no service '" + request.getService() + "'");
+        }
+        return CompletableFuture.completedFuture(
+                HealthCheckResponse.newBuilder().setStatus(status).build());
+    }
+
+    private CompletableFuture<Void> watch(Call call, HealthCheckRequest request) {
+        call.becomeWatcher();
+        AtomicReference<ServingStatus> last = new AtomicReference<>();
+        return call.repeat(() -> {
+            ServingStatus now = status(request.getService());
+            return last.getAndSet(now) == now
+                    ? new CompletableFuture<Boolean>().completeOnTimeout(true, LOOK_SECONDS, TimeUnit.SECONDS)
+                    : call.send(HealthCheckResponse.newBuilder().setStatus(now).build())
+                            .thenApply(sent -> true);
+        });
+    }
+}

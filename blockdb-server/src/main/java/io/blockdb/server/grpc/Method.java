@@ -1,0 +1,91 @@
+package io.blockdb.server.grpc;
+
+import com.google.protobuf.Descriptors.MethodDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import io.blockdb.v1.BlockDbProto;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A method of a service.
+ *
+ * @param descriptor its definition in a proto file
+ * @param access how its caller is admitted
+ * @param quick whether its handler never blocks, unless there are shards
+ * @param handler does its work
+ */
+record Method(MethodDescriptor descriptor, Access access, boolean quick, Handler handler) {
+    /** How a caller is admitted. The store checks the rights to tables. */
+    enum Access {
+        /** Anybody may call. */
+        OPEN,
+        /** The call only reads, which the settings may allow without credentials. */
+        READ,
+        /** The call may write. */
+        WRITE
+    }
+
+    /** Does the work of a call. The call ends when the future completes. */
+    @FunctionalInterface
+    interface Handler {
+        CompletableFuture<?> handle(Call call) throws IOException;
+    }
+
+    /**
+     * Does the work of a call that has one request.
+     *
+     * @param <Q> the request
+     * @param <A> the answer, unless the work sends its answers itself
+     */
+    @FunctionalInterface
+    interface Work<Q, A> {
+        CompletableFuture<? extends A> on(Call call, Q request) throws IOException;
+    }
+
+    /** A method of BlockDB's own service. */
+    static MethodDescriptor named(String name) {
+        return Objects.requireNonNull(
+                BlockDbProto.getDescriptor().getServices().get(0).findMethodByName(name), name);
+    }
+
+    /** A method with one request and one answer. */
+    static <Q extends Message> Method unary(
+            MethodDescriptor descriptor, Access access, Parser<Q> parser, Work<Q, Message> work) {
+        return new Method(
+                descriptor,
+                access,
+                false,
+                call -> call.request(parser)
+                        .thenCompose(request ->
+                                call.work(() -> work.on(call, request).thenAccept(call::reply))));
+    }
+
+    /** A method with one request and many answers. */
+    static <Q extends Message> Method streaming(
+            MethodDescriptor descriptor, Access access, Parser<Q> parser, Work<Q, ?> work) {
+        return new Method(
+                descriptor,
+                access,
+                false,
+                call -> call.request(parser)
+                        .thenCompose(request ->
+                                call.work(() -> work.on(call, request).thenRun(() -> {}))));
+    }
+
+    /** A method with many requests and many answers. Its handler must not block. */
+    static Method duplex(MethodDescriptor descriptor, Access access, Handler handler) {
+        return new Method(descriptor, access, false, handler);
+    }
+
+    /** The same method, for a handler that never blocks unless there are shards. It then needs no thread of its own. */
+    Method quickly() {
+        return new Method(descriptor, access, true, handler);
+    }
+
+    /** The path in a request. */
+    String path() {
+        return "/" + descriptor.getService().getFullName() + "/" + descriptor.getName();
+    }
+}

@@ -1,0 +1,128 @@
+package io.blockdb.server.grpc;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Revision;
+import io.blockdb.proof.Receipt;
+import io.blockdb.server.ledgers.Proofs;
+import io.blockdb.server.ledgers.Prover;
+import io.blockdb.server.ledgers.Target;
+import io.blockdb.server.net.RequestLimits;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.service.Task;
+import io.blockdb.v1.GetBundleRequest;
+import io.blockdb.v1.GetBundleResponse;
+import io.blockdb.v1.GetCheckpointsRequest;
+import io.blockdb.v1.GetCheckpointsResponse;
+import io.blockdb.v1.GetConsistencyProofRequest;
+import io.blockdb.v1.GetConsistencyProofResponse;
+import io.blockdb.v1.GetReceiptRequest;
+import io.blockdb.v1.GetReceiptResponse;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Receipts, bundles, checkpoints and consistency proofs, as the texts that LEDGER.md defines. */
+record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
+    List<Method> methods() {
+        return List.of(
+                Method.unary(Method.named("GetReceipt"), Method.Access.READ, GetReceiptRequest.parser(), this::receipt),
+                Method.unary(Method.named("GetBundle"), Method.Access.READ, GetBundleRequest.parser(), this::bundle),
+                Method.unary(
+                        Method.named("GetCheckpoints"),
+                        Method.Access.READ,
+                        GetCheckpointsRequest.parser(),
+                        this::checkpoints),
+                Method.unary(
+                        Method.named("GetConsistencyProof"),
+                        Method.Access.READ,
+                        GetConsistencyProofRequest.parser(),
+                        this::consistency));
+    }
+
+    private CompletableFuture<GetReceiptResponse> receipt(Call call, GetReceiptRequest request) throws IOException {
+        GuardedStore store = call.guard().store();
+        long sequence = request.hasSequence() ? Asked.number("sequence", request.getSequence(), 0, Long.MAX_VALUE) : -1;
+        String receipt;
+        if (request.getKey().isEmpty() && request.hasSequence()) {
+            int shard = Asked.shard(store, request.getLedgerId());
+            receipt = inTurn(() -> proofs.receipt(current(call, shard), sequence, request.getCosigned())
+                    .toJson());
+        } else {
+            TableName table = Asked.table(request.getTable());
+            byte[] key = asked.key(request.getKey());
+            boolean named = !request.getLedgerId().isEmpty();
+            int shard = named ? Asked.shard(store, request.getLedgerId()) : shardOf(store, table, key);
+            receipt = receipt(current(call, shard), table, key, sequence, request.getCosigned());
+        }
+        return CompletableFuture.completedFuture(
+                GetReceiptResponse.newBuilder().setReceipt(receipt).build());
+    }
+
+    /** The receipt of an entry that was just read. */
+    String receipt(Call call, Revision entry) throws IOException {
+        int shard = shardOf(call.guard().store(), entry.table(), entry.key());
+        return receipt(new Target(call.guard(), shard, false), entry.table(), entry.key(), entry.sequence(), false);
+    }
+
+    private static int shardOf(GuardedStore store, TableName table, byte[] key) throws IOException {
+        return table.isSystem() ? 0 : store.shardOf(table, key);
+    }
+
+    /** A ledger that has every acknowledged write. */
+    private Target current(Call call, int shard) throws IOException {
+        Target target = new Target(call.guard(), shard, false);
+        proofs.awaitCurrent(target);
+        return target;
+    }
+
+    private String receipt(Target target, TableName table, byte[] key, long sequence, boolean cosigned)
+            throws IOException {
+        return inTurn(() -> {
+            Receipt receipt = proofs.receipt(target, table, key, sequence, cosigned);
+            if (receipt == null) {
+                throw Messages.notFound(key);
+            }
+            return receipt.toJson();
+        });
+    }
+
+    private String inTurn(Task<String> proof) throws IOException {
+        Runnable endTurn = requests.awaitTurn();
+        try {
+            return proof.run();
+        } finally {
+            endTurn.run();
+        }
+    }
+
+    private CompletableFuture<GetBundleResponse> bundle(Call call, GetBundleRequest request) throws IOException {
+        String id = request.getTransactionId();
+        String json = inTurn(
+                () -> proofs.bundle(call.guard(), id, request.getCosigned()).toJson());
+        return CompletableFuture.completedFuture(
+                GetBundleResponse.newBuilder().setBundle(json).build());
+    }
+
+    private CompletableFuture<GetCheckpointsResponse> checkpoints(Call call, GetCheckpointsRequest request)
+            throws IOException {
+        GetCheckpointsResponse.Builder answer = GetCheckpointsResponse.newBuilder();
+        for (Prover.Signed signed : proofs.checkpoints(request.getCosigned())) {
+            answer.addCheckpoints(io.blockdb.v1.Checkpoint.newBuilder()
+                    .setLedgerId(signed.ledger().toString())
+                    .setTreeSize(signed.treeSize())
+                    .setNote(signed.note())
+                    .addAllVkeys(signed.keys()));
+        }
+        return CompletableFuture.completedFuture(answer.build());
+    }
+
+    private CompletableFuture<GetConsistencyProofResponse> consistency(Call call, GetConsistencyProofRequest request)
+            throws IOException {
+        long from = Asked.number("old_size", request.getOldSize(), 0, Long.MAX_VALUE);
+        long to = request.hasNewSize() ? Asked.number("new_size", request.getNewSize(), from, Long.MAX_VALUE) : -1;
+        Target target = current(call, Asked.shard(call.guard().store(), request.getLedgerId()));
+        return CompletableFuture.completedFuture(GetConsistencyProofResponse.newBuilder()
+                .setProof(proofs.growth(target, from, to).toJson())
+                .build());
+    }
+}

@@ -1,0 +1,84 @@
+package io.blockdb.server.grpc;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.ErasedException;
+import io.blockdb.db.Revision;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Task;
+import io.blockdb.v1.GetRequest;
+import io.blockdb.v1.GetResponse;
+import io.blockdb.v1.HistoryRequest;
+import io.blockdb.v1.HistoryResponse;
+import io.blockdb.v1.ScanRequest;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Get, scan and history. A list reads its next message only after the client has taken the last one. */
+record ReadMethods(Asked asked, ProofMethods proofs) {
+    List<Method> methods() {
+        return List.of(
+                Method.unary(Method.named("Get"), Method.Access.READ, GetRequest.parser(), this::get)
+                        .quickly(),
+                Method.streaming(Method.named("Scan"), Method.Access.READ, ScanRequest.parser(), this::scan),
+                Method.streaming(Method.named("History"), Method.Access.READ, HistoryRequest.parser(), this::history));
+    }
+
+    private CompletableFuture<GetResponse> get(Call call, GetRequest request) throws IOException {
+        TableName table = Asked.table(request.getTable());
+        byte[] key = asked.key(request.getKey());
+        GuardedStore store = Asked.store(call, table);
+        CompletableFuture<Moment> moment =
+                store.read(Asked.at(call, store, request.getOptions(), true).only(table, key));
+        return Task.after(moment, call.workers(), () -> {
+            Entry entry = moment.join().get(table, key, Detail.AUTHOR);
+            if (entry == null) {
+                throw Messages.notFound(key);
+            }
+            Revision revision = entry.revision();
+            if (revision.value() == null) {
+                throw new ErasedException(revision.erasureSequence());
+            }
+            GetResponse.Builder answer = GetResponse.newBuilder().setEntry(Messages.entry(entry));
+            if (!request.getReceipt()) {
+                return CompletableFuture.completedFuture(answer.build());
+            }
+            return Task.later(
+                    call.threads(),
+                    () -> answer.setReceipt(proofs.receipt(call, revision)).build());
+        });
+    }
+
+    private CompletableFuture<Void> scan(Call call, ScanRequest request) throws IOException {
+        TableName table = Asked.table(request.getTable());
+        GuardedStore store = Asked.store(call, table);
+        Listing listing = new Listing(call, store, table, request);
+        return store.read(Asked.at(call, store, request.getOptions(), false))
+                .thenCompose(moment -> call.repeat(() -> listing.next(moment)));
+    }
+
+    private CompletableFuture<Void> history(Call call, HistoryRequest request) throws IOException {
+        TableName table = Asked.table(request.getTable());
+        byte[] key = asked.key(request.getKey());
+        GuardedStore store = Asked.store(call, table);
+        long first = Asked.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE);
+        AtomicLong next = new AtomicLong(first);
+        return store.read(Asked.at(call, store, request.getOptions(), true).only(table, key))
+                .thenCompose(moment -> call.repeat(() -> {
+                    store.check(table, false);
+                    Moment.History page = moment.history(
+                            table, key, next.get(), asked.limits().pageEntries(), Messages.PAGE_BYTES);
+                    if (page.revisions().isEmpty() && first == 0) {
+                        throw Messages.notFound(key);
+                    }
+                    next.set(page.next());
+                    HistoryResponse.Builder answer = HistoryResponse.newBuilder();
+                    page.revisions().forEach(entry -> answer.addEntries(Messages.entry(entry)));
+                    return call.send(answer.build()).thenApply(sent -> page.next() >= 0);
+                }));
+    }
+}

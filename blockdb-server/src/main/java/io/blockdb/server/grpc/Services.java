@@ -1,0 +1,53 @@
+package io.blockdb.server.grpc;
+
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.feed.Feed;
+import io.blockdb.server.ledgers.Proofs;
+import io.blockdb.server.net.RequestLimits;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.transactions.OpenTransactions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What the methods of gRPC need.
+ *
+ * @param config the server's settings
+ * @param node the node that it serves
+ * @param feed the live feed
+ * @param transactions the transactions that clients have begun
+ * @param proofs makes receipts and checkpoints
+ * @param requests limits the requests in progress
+ */
+public record Services(
+        ServerConfig config,
+        Node node,
+        Feed feed,
+        OpenTransactions transactions,
+        Proofs proofs,
+        RequestLimits requests) {
+    /** All methods, by their paths. */
+    Map<String, Method> methods() {
+        Asked asked = new Asked(config.limits());
+        ProofMethods proving = new ProofMethods(asked, proofs, requests);
+        Map<String, Method> all = new HashMap<>();
+        Stream.of(
+                        new WriteMethods(asked).methods(),
+                        new ReadMethods(asked, proving).methods(),
+                        new FindMethod(asked, config.server().requestTimeout(), requests).methods(),
+                        new WatchMethod(asked, feed).methods(),
+                        new TransactionMethods(asked, config.cluster(), node.nodeId(), transactions).methods(),
+                        TableMethods.methods(),
+                        proving.methods(),
+                        new HealthMethods(node).methods())
+                .flatMap(List::stream)
+                .forEach(method -> all.put(method.path(), method));
+        Method reflection = ReflectionMethod.method();
+        all.put(reflection.path(), reflection);
+        // Older clients know the same messages under this name.
+        all.put(reflection.path().replace(".v1.", ".v1alpha."), reflection);
+        return Map.copyOf(all);
+    }
+}

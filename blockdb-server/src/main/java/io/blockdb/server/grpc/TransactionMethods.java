@@ -1,0 +1,228 @@
+package io.blockdb.server.grpc;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.ErasedException;
+import io.blockdb.db.KeyRange;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.net.Shown;
+import io.blockdb.server.security.ForbiddenException;
+import io.blockdb.server.security.Guard;
+import io.blockdb.server.transactions.End;
+import io.blockdb.server.transactions.OpenTransactions;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
+import io.blockdb.v1.Operation;
+import io.blockdb.v1.ResolveTransactionRequest;
+import io.blockdb.v1.ResolveTransactionResponse;
+import io.blockdb.v1.TransactRequest;
+import io.blockdb.v1.TransactResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Transactions. Each lives on one call, and on the member that has taken the call. */
+record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nodeId, OpenTransactions transactions) {
+    List<Method> methods() {
+        return List.of(
+                Method.duplex(Method.named("Transact"), Method.Access.WRITE, this::transact),
+                Method.unary(
+                        Method.named("ResolveTransaction"),
+                        Method.Access.WRITE,
+                        ResolveTransactionRequest.parser(),
+                        this::resolve));
+    }
+
+    private void checkEnabled() {
+        if (!settings.enableTransactions()) {
+            throw new ForbiddenException(
+                    "this server has no transactions over several requests: see cluster.enable_transactions");
+        }
+    }
+
+    private CompletableFuture<Void> transact(Call call) {
+        checkEnabled();
+        Steps steps = new Steps(this, call);
+        CompletableFuture<Void> all = call.repeat(steps::next);
+        return all.handle((done, failure) -> steps.abandon())
+                .thenCompose(abandoned -> abandoned)
+                .thenCompose(abandoned -> all);
+    }
+
+    private CompletableFuture<ResolveTransactionResponse> resolve(Call call, ResolveTransactionRequest request) {
+        checkEnabled();
+        call.markRepeatable();
+        String id = request.getTransactionId();
+        String holder = OpenTransactions.holder(id);
+        if (holder == null) {
+            throw OpenTransactions.unknown(Shown.text(id));
+        }
+        Guard guard = call.guard();
+        CompletableFuture<End> ended = !holder.equals(nodeId)
+                ? transactions.lost(guard, id)
+                : transactions
+                        .state(guard, id)
+                        .thenCompose(state -> state.map(CompletableFuture::completedFuture)
+                                .orElseGet(() -> transactions.rollback(guard, id)));
+        return ended.thenApply(end -> {
+            ResolveTransactionResponse.Builder answer = ResolveTransactionResponse.newBuilder()
+                    .setCommitted(end.committed())
+                    .setReason(end.reason());
+            commit(end, id).ifPresent(answer::setCommit);
+            return answer.build();
+        });
+    }
+
+    private static Optional<io.blockdb.v1.Commit> commit(End end, String id) {
+        return Optional.ofNullable(end.committed() ? end.place() : null)
+                .map(place -> Messages.commit(end.ledger(), end.sequence(), place)
+                        .setTransactionId(id)
+                        .build());
+    }
+
+    /** The requests of one transaction. One thread at a time uses it. */
+    private static final class Steps {
+        private final Asked asked;
+        private final OpenTransactions transactions;
+        private final long secondsMax;
+        private final Call call;
+        private String id = "";
+        private boolean hasWritten;
+        private boolean ended;
+
+        Steps(TransactionMethods methods, Call call) {
+            this.asked = methods.asked;
+            this.transactions = methods.transactions;
+            this.secondsMax = methods.settings.transactionTimeout().toSeconds();
+            this.call = call;
+        }
+
+        /** Answers the next request, and completes with whether another one may follow. */
+        CompletableFuture<Boolean> next() {
+            return call.receive(TransactRequest.parser()).thenCompose(next -> {
+                if (next.isEmpty() && hasWritten) {
+                    throw new StoreException(
+                            ErrorCode.CONFLICT, "the call ended before a commit, so nothing was written");
+                }
+                return next.isEmpty()
+                        ? CompletableFuture.completedFuture(false)
+                        : call.work(() -> answer(next.get().message()))
+                                .thenCompose(answer -> call.send(answer.build()))
+                                .thenApply(sent -> !ended);
+            });
+        }
+
+        /** Rolls the transaction back, unless it has ended. If that fails, its timeout does it. */
+        CompletableFuture<Boolean> abandon() {
+            return id.isEmpty() || ended
+                    ? CompletableFuture.completedFuture(true)
+                    : transactions.rollback(call.guard(), id).handle((end, failure) -> failure == null);
+        }
+
+        private CompletableFuture<TransactResponse.Builder> answer(TransactRequest request) {
+            if (id.isEmpty() != request.hasBegin()) {
+                throw new IllegalArgumentException("the first request of a transaction must be begin, and no other");
+            }
+            return switch (request.getStepCase()) {
+                case BEGIN -> begin(request.getBegin());
+                case GET -> get(request.getGet());
+                case SCAN -> scan(request.getScan());
+                case WRITE -> write(request.getWrite());
+                case COMMIT -> transactions.commit(call.guard(), id).thenApply(this::end);
+                case ROLLBACK -> transactions.rollback(call.guard(), id).thenApply(this::end);
+                case STEP_NOT_SET -> throw new IllegalArgumentException("a request of a transaction needs a step");
+            };
+        }
+
+        private CompletableFuture<TransactResponse.Builder> begin(TransactRequest.Begin begin) {
+            long seconds = begin.getTimeoutSeconds() == 0
+                    ? secondsMax
+                    : Asked.number("timeout_seconds", begin.getTimeoutSeconds(), 1, secondsMax);
+            return transactions
+                    .begin(call.guard(), Duration.ofSeconds(seconds), begin.getReadOnly())
+                    .thenApply(begun -> {
+                        id = begun;
+                        return TransactResponse.newBuilder().setTransactionId(begun);
+                    });
+        }
+
+        private CompletableFuture<TransactResponse.Builder> get(TransactRequest.Get get) {
+            TableName table = Asked.clientTable(get.getTable());
+            byte[] key = asked.key(get.getKey());
+            Executor threads = transactions.threads();
+            return transactions.inside(
+                    call.guard(),
+                    id,
+                    transaction -> Task.after(
+                            get.getForUpdate()
+                                    ? transaction.lock(table, key, threads)
+                                    : CompletableFuture.completedFuture(null),
+                            threads,
+                            () -> {
+                                TransactResponse.Builder answer = TransactResponse.newBuilder();
+                                Entry entry = transaction.get(table, key, Detail.AUTHOR);
+                                if (entry != null && entry.revision().value() == null) {
+                                    throw new ErasedException(entry.revision().erasureSequence());
+                                }
+                                return CompletableFuture.completedFuture(
+                                        entry == null ? answer : answer.addEntries(Messages.entry(entry)));
+                            }));
+        }
+
+        private CompletableFuture<TransactResponse.Builder> scan(TransactRequest.Scan scan) {
+            TableName table = Asked.clientTable(scan.getTable());
+            KeyRange range = Asked.range(scan.getRange());
+            int most = asked.limits().pageEntries();
+            long limit = scan.getLimit() == 0 ? most : Asked.number("limit", scan.getLimit(), 1, most);
+            return transactions.inside(
+                    call.guard(),
+                    id,
+                    transaction -> Task.now(() -> {
+                        TransactResponse.Builder answer = TransactResponse.newBuilder();
+                        AtomicLong bytes = new AtomicLong();
+                        byte[] next = transaction.scan(table, range, Detail.VALUE, entry -> {
+                            io.blockdb.v1.Entry shown = Messages.entry(entry);
+                            boolean fits = bytes.addAndGet(shown.getSerializedSize()) <= Messages.PAGE_BYTES
+                                    && answer.getEntriesCount() < limit;
+                            if (fits || answer.getEntriesCount() == 0) {
+                                answer.addEntries(shown);
+                                return true;
+                            }
+                            return false;
+                        });
+                        return next == null ? answer : answer.setNextKey(Messages.bytes(next));
+                    }));
+        }
+
+        private CompletableFuture<TransactResponse.Builder> write(Operation operation) {
+            TableName table = Asked.clientTable(operation.getTable());
+            byte[] key = asked.key(operation.getKey());
+            byte[] value = asked.value(operation);
+            hasWritten = true;
+            return transactions.inside(
+                    call.guard(),
+                    id,
+                    transaction -> Task.now(() -> {
+                        if (value == null) {
+                            transaction.delete(table, key);
+                        } else {
+                            transaction.put(
+                                    table, key, value, Asked.expiry(call.guard().store(), operation));
+                        }
+                        return TransactResponse.newBuilder();
+                    }));
+        }
+
+        private TransactResponse.Builder end(End end) {
+            ended = true;
+            TransactResponse.Builder answer = TransactResponse.newBuilder();
+            commit(end, id).ifPresent(answer::setCommit);
+            return answer;
+        }
+    }
+}

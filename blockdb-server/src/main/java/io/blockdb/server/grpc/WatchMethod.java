@@ -1,0 +1,138 @@
+package io.blockdb.server.grpc;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.server.feed.EventForm;
+import io.blockdb.server.feed.Feed;
+import io.blockdb.server.feed.FeedEntry;
+import io.blockdb.server.feed.Outlet;
+import io.blockdb.server.feed.Rights;
+import io.blockdb.server.feed.Selection;
+import io.blockdb.server.feed.WatchRefusedException;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import io.blockdb.v1.WatchRequest;
+import io.blockdb.v1.WatchResponse;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The live feed. */
+record WatchMethod(Asked asked, Feed feed) {
+    private static final String ALL_TABLES = "*";
+
+    List<Method> methods() {
+        return List.of(Method.streaming(Method.named("Watch"), Method.Access.READ, WatchRequest.parser(), this::watch));
+    }
+
+    private CompletableFuture<Void> watch(Call call, WatchRequest request) throws IOException {
+        GuardedStore store = call.guard().store();
+        Selection selection = selection(request);
+        io.blockdb.server.feed.WatchRequest wanted = new io.blockdb.server.feed.WatchRequest(
+                selection,
+                Rights.of(call.guard(), selection, request.getValues()),
+                Events.FORM,
+                request.hasFromSequence()
+                        ? Asked.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE)
+                        : -1,
+                request.getLastEventId().isEmpty() ? null : request.getLastEventId());
+        int named = request.getLedgerId().isEmpty() ? wanted.shard() : Asked.shard(store, request.getLedgerId());
+        call.becomeWatcher();
+        CompletableFuture<Void> over = new CompletableFuture<>();
+        try {
+            Feed.Watch watch = feed.watch(wanted.narrowed(store, named), () -> new ToCall(call, over));
+            CompletableFuture<?> unused = call.aborted().thenRun(() -> {
+                watch.lost();
+                over.complete(null);
+            });
+        } catch (WatchRefusedException e) {
+            over.completeExceptionally(e);
+        }
+        return over;
+    }
+
+    private Selection selection(WatchRequest request) {
+        if (request.getTable().equals(ALL_TABLES)) {
+            if (request.hasKey() || request.hasPrefix()) {
+                throw new IllegalArgumentException(
+                        "the table * means all tables, and cannot be combined with key or prefix");
+            }
+            return Selection.ofAllTables();
+        }
+        TableName table = Asked.table(request.getTable());
+        if (request.hasKey()) {
+            return Selection.ofKey(table, asked.key(request.getKey()));
+        }
+        return request.getPrefix().isEmpty()
+                ? Selection.ofTable(table)
+                : Selection.ofPrefix(table, asked.key(request.getPrefix()));
+    }
+
+    /** Passes the events of a watcher to its call. */
+    private record ToCall(Call call, CompletableFuture<Void> over) implements Outlet {
+        @Override
+        public void write(ByteBuffer bytes, Outlet.Written answer) {
+            CompletableFuture<?> unused = call.send(bytes).whenComplete((sent, failure) -> answer.over(failure));
+        }
+
+        @Override
+        public void end(StoreException cause) {
+            over.completeExceptionally(cause);
+        }
+
+        @Override
+        public void abort() {
+            call.abort(new StoreException(ErrorCode.BUSY, "the client does not read: watch again with last_event_id"));
+        }
+    }
+
+    /** The fields of a message can be written one after the other. So the id is each watcher's own, and all share the entry. */
+    private enum Events implements EventForm {
+        FORM;
+
+        @Override
+        public byte[] opening(String id) {
+            return heartbeat(id);
+        }
+
+        @Override
+        public byte[] heartbeat(@Nullable String id) {
+            return beginning(Objects.requireNonNullElse(id, ""), 0);
+        }
+
+        @Override
+        public byte[] beginning(String id, int dataLength) {
+            return Frames.beginning(WatchResponse.newBuilder().setEventId(id).build(), dataLength);
+        }
+
+        @Override
+        public byte[] data(FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue) {
+            io.blockdb.v1.Entry.Builder shown = Messages.key(entry.table(), entry.key(), entry.sequence())
+                    .setLedgerId(ledger.toString())
+                    .setDeleted(!entry.put())
+                    .setExpiresAt(entry.expiresAt())
+                    .setHeight(entry.height())
+                    .setTimestamp(entry.timestamp())
+                    .setAuthor(entry.author());
+            byte[] value = entry.value();
+            Long erasure = entry.erasure();
+            if (withValue && value != null) {
+                shown.setValue(Messages.bytes(value));
+            }
+            if (withValue && erasure != null) {
+                shown.setErasureSequence(erasure);
+            }
+            return WatchResponse.newBuilder().setEntry(shown).build().toByteArray();
+        }
+
+        /** The status of the call says why it ends. */
+        @Override
+        public byte[] ending(StoreException cause) {
+            return heartbeat(null);
+        }
+    }
+}

@@ -1,0 +1,89 @@
+package io.blockdb.server.grpc;
+
+import io.blockdb.db.WriteBatch;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.v1.BatchRequest;
+import io.blockdb.v1.BatchResponse;
+import io.blockdb.v1.Commit;
+import io.blockdb.v1.Condition;
+import io.blockdb.v1.DeleteRequest;
+import io.blockdb.v1.DeleteResponse;
+import io.blockdb.v1.Operation;
+import io.blockdb.v1.PutRequest;
+import io.blockdb.v1.PutResponse;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** Put, delete and batch. No thread waits for the disk. */
+record WriteMethods(Asked asked) {
+    List<Method> methods() {
+        return List.of(
+                Method.unary(Method.named("Put"), Method.Access.WRITE, PutRequest.parser(), this::put)
+                        .quickly(),
+                Method.unary(Method.named("Delete"), Method.Access.WRITE, DeleteRequest.parser(), this::delete)
+                        .quickly(),
+                Method.unary(Method.named("Batch"), Method.Access.WRITE, BatchRequest.parser(), this::batch)
+                        .quickly(),
+                Method.duplex(
+                                Method.named("StreamWrite"),
+                                Method.Access.WRITE,
+                                call -> new WriteStream(asked, call).run())
+                        .quickly());
+    }
+
+    private CompletableFuture<PutResponse> put(Call call, PutRequest request) throws IOException {
+        Operation.Builder put = Operation.newBuilder()
+                .setTable(request.getTable())
+                .setKey(request.getKey())
+                .setValue(request.getValue());
+        if (request.hasTtlSeconds()) {
+            put.setTtlSeconds(request.getTtlSeconds());
+        } else if (request.hasExpiresAt()) {
+            put.setExpiresAt(request.getExpiresAt());
+        }
+        BatchRequest.Builder batch =
+                BatchRequest.newBuilder().addOperations(put).setRequestId(request.getRequestId());
+        if (request.hasIfSequence()) {
+            batch.addConditions(on(put).setIfSequence(request.getIfSequence()));
+        } else if (request.getIfAbsent()) {
+            batch.addConditions(on(put).setIfAbsent(true));
+        }
+        return write(call, batch.build())
+                .thenApply(commit -> PutResponse.newBuilder().setCommit(commit).build());
+    }
+
+    private CompletableFuture<DeleteResponse> delete(Call call, DeleteRequest request) throws IOException {
+        Operation.Builder delete = Operation.newBuilder()
+                .setTable(request.getTable())
+                .setKey(request.getKey())
+                .setDelete(true);
+        BatchRequest.Builder batch =
+                BatchRequest.newBuilder().addOperations(delete).setRequestId(request.getRequestId());
+        if (request.hasIfSequence()) {
+            batch.addConditions(on(delete).setIfSequence(request.getIfSequence()));
+        }
+        return write(call, batch.build())
+                .thenApply(
+                        commit -> DeleteResponse.newBuilder().setCommit(commit).build());
+    }
+
+    private static Condition.Builder on(Operation.Builder operation) {
+        return Condition.newBuilder().setTable(operation.getTable()).setKey(operation.getKey());
+    }
+
+    private CompletableFuture<BatchResponse> batch(Call call, BatchRequest request) throws IOException {
+        return write(call, request)
+                .thenApply(
+                        commit -> BatchResponse.newBuilder().setCommit(commit).build());
+    }
+
+    private CompletableFuture<Commit> write(Call call, BatchRequest request) throws IOException {
+        GuardedStore store = call.guard().store();
+        WriteBatch batch = asked.batch(store, request);
+        if (!request.getRequestId().isEmpty()) {
+            call.markRepeatable();
+        }
+        return store.write(batch, call.workers()).thenApply(Messages::commit);
+    }
+}

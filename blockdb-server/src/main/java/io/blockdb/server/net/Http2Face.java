@@ -1,0 +1,16 @@
+package io.blockdb.server.net;
+
+import java.util.function.BiFunction;
+import org.eclipse.jetty.http2.api.Stream;
+import org.eclipse.jetty.http2.frames.HeadersFrame;
+
+/** A protocol over HTTP/2, on the port of the HTTP server. */
+@FunctionalInterface
+public interface Http2Face {
+    /**
+     * Called for each new connection. The result takes each of its streams, and must not block.
+     *
+     * @param source the client's address
+     */
+    BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source);
+}

@@ -126,7 +126,7 @@ final class TrustedDatabase {
                 verifier(ledgers().keys(), id), first ? store : store.ofLedger(id), from.source(first ? null : id));
     }
 
-    /** The member that answers may sign with a key that this client lacks. Then all members of the shard are asked. */
+    /** The member that answers signs alone, perhaps with a key that this client lacks. If that is too little, all are asked. */
     private <T> T cosignedIfNeeded(Function<ServedProofs, T> proof) {
         try {
             return proof.apply(server);
@@ -134,7 +134,7 @@ final class TrustedDatabase {
             Ledgers known = learned;
             boolean unsigned =
                     e.getCause() instanceof ProofException cause && cause.step() == ProofException.Step.CHECKPOINT;
-            if (!unsigned || (known != null && known.layout() == null)) {
+            if (!unsigned || (known != null && known.layout() == null && known.keys().threshold() == 1)) {
                 throw e;
             }
             return proof.apply(server.cosigned());

@@ -73,7 +73,7 @@ final class Recovery {
             replica.recover(part);
         } catch (IOException | RuntimeException e) {
             LOG.warn(
-                    "transaction {} keeps its locks in shard {} for now: {}",
+                    "transaction {} keeps its locks in shard {} until the next attempt: {}",
                     part.transaction(),
                     key.shard,
                     e.getMessage());

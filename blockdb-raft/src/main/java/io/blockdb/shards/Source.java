@@ -42,7 +42,7 @@ interface Source {
     /** The block and the author of an entry. */
     record Origin(BlockInfo block, String author) {}
 
-    /** Which revisions of a key to read, as {@link Snapshot#history(TableName, byte[], long, int, long)} is told. */
+    /** Which revisions of a key to read: the arguments of {@link Snapshot#history(TableName, byte[], long, int, long)}. */
     record Span(TableName table, byte[] key, long from, int countMax, long bytesMax) {}
 
     /** A revision. A delete has neither a value nor an erasure. */

@@ -18,7 +18,7 @@ import java.util.Map;
  * <p>Threading: one thread at a time.
  */
 final class GapWarnings {
-    /** A table of at most so many entries is read once more, if no page has seen all of it. */
+    /** A table of up to this many entries is read once more, if no page has seen all of it. */
     private static final long CHECKED_MAX = 10_000;
 
     private final Query query;

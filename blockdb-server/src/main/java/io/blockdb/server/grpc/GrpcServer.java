@@ -23,7 +23,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -60,7 +59,7 @@ public final class GrpcServer implements Http2Face {
     final MemoryBudget memory;
     final boolean waitsForMembers;
 
-    private final Supplier<Map<String, Method>> services;
+    private final Services services;
     private final List<Executor> lanes;
     private final AtomicInteger connections = new AtomicInteger();
 
@@ -75,16 +74,6 @@ public final class GrpcServer implements Http2Face {
     /** A server that answers once the HTTP server hands it connections. */
     public GrpcServer(
             ServerConfig config, Traffic traffic, Node node, Gate gate, MemoryBudget memory, Services services) {
-        this(config, traffic, node, gate, memory, services::methods);
-    }
-
-    GrpcServer(
-            ServerConfig config,
-            Traffic traffic,
-            Node node,
-            Gate gate,
-            MemoryBudget memory,
-            Supplier<Map<String, Method>> services) {
         this.limits = config.limits();
         this.requestTimeout = config.server().requestTimeout();
         this.traffic = traffic;
@@ -147,7 +136,7 @@ public final class GrpcServer implements Http2Face {
     private Map<String, Method> methods() {
         Map<String, Method> known = methods;
         if (known == null) {
-            known = services.get();
+            known = services.methods();
             methods = known;
         }
         return known;

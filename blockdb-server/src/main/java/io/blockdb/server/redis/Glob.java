@@ -92,7 +92,7 @@ final class Glob {
     /**
      * Whether a text matches. That takes at most the length of the text times the shorter of both lengths.
      *
-     * @param steps is told regularly, and at the end, how many more steps were made. An exception ends the matching
+     * @param steps receives the number of further steps, regularly and at the end. An exception ends the matching
      */
     boolean matches(byte[] text, IntConsumer steps) {
         int p = 0;

@@ -6,7 +6,7 @@ package io.blockdb.server.redis;
  * @param ifAbsent set only an absent key ({@code NX})
  * @param ifPresent set only a present key ({@code XX})
  * @param get return the old value
- * @param withoutTime whether {@code KEEPTTL} or {@code PERSIST} stands in the place of a time
+ * @param withoutTime whether {@code KEEPTTL} or {@code PERSIST} was given instead of a time
  * @param time index of the word that names the unit of the time, such as {@code EX}; 0: there is none
  */
 record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean withoutTime, int time) {

@@ -75,7 +75,7 @@ final class FieldReader {
     private record Target(int field, Field.As as) {}
 
     /**
-     * @param work is told about the elements of long values; an exception that it throws ends the reading
+     * @param work counts the elements of long values; an exception that it throws ends the reading
      * @param plainTimes whether dates and times without a zone are times too
      */
     FieldReader(List<Field> fields, Sink sink, IntConsumer work, boolean plainTimes) {

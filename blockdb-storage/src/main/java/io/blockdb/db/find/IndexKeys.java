@@ -70,7 +70,7 @@ public final class IndexKeys {
 
     /**
      * @param unique whether the keys include the {@link Claims}
-     * @param work is told about the elements of long values; an exception that it throws ends {@link #of}
+     * @param work counts the elements of long values; an exception that it throws ends {@link #of}
      */
     public IndexKeys(List<SortField> fields, boolean unique, IntConsumer work) {
         this.claims = unique ? new Claims(fields) : null;

@@ -15,7 +15,7 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether JSON values fulfil conditions, and where they belong in an order. It also adds up what it is told to,
+ * Tells whether JSON values fulfil conditions, and where they belong in an order. It also adds up the fields of a query,
  * and counts the fields that it could not read.
  *
  * <p>Threading: one thread at a time.
@@ -69,7 +69,7 @@ public final class Matcher {
         }
     }
 
-    /** @param work is told about the elements of long values; an exception that it throws ends {@link #place} */
+    /** @param work counts the elements of long values; an exception that it throws ends {@link #place} */
     public Matcher(Criteria query, IntConsumer work) {
         this.query = query;
         this.work = work;

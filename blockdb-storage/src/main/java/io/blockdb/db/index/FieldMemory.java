@@ -80,7 +80,7 @@ public final class FieldMemory {
     /**
      * Takes a lock that is held for whole steps. An interrupted thread keeps its flag.
      *
-     * @param work is told about the wait; an exception that it throws ends the wait
+     * @param work is called during the wait; an exception that it throws ends the wait
      */
     public static void lock(Lock lock, IntConsumer work) {
         boolean interrupted = false;

@@ -48,7 +48,7 @@ public final class FieldStep implements Closeable {
     private boolean large;
     private CompletableFuture<Void> writing = CompletableFuture.allOf();
 
-    /** @param work is told about the work, in entries of an index; an exception that it throws ends the step */
+    /** @param work counts the work, in entries of an index; an exception that it throws ends the step */
     public FieldStep(FieldIndex index, TableName table, List<SortField> fields, boolean unique, IntConsumer work) {
         this.index = index;
         this.memory = index.memory();

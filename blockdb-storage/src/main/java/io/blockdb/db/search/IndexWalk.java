@@ -36,7 +36,7 @@ final class IndexWalk implements Closeable {
     private byte[] key = {};
     private @Nullable IndexHit current;
 
-    /** @param detour is told about the entries that are passed over */
+    /** @param detour counts the entries that are passed over */
     IndexWalk(View view, DeclaredIndex index, Detour detour) throws IOException {
         this.view = view;
         this.table = index.table();

@@ -52,7 +52,7 @@ public final class KeyCursor implements Closeable {
 
     /**
      * @param newestCovered the newest memtable that {@code entries} covers, or an older one
-     * @param work is told about each key on the way forward; an exception that it throws ends the move
+     * @param work counts each key on the way forward; an exception that it throws ends the move
      */
     public KeyCursor(
             View view,

@@ -1,0 +1,8 @@
+# Programs for continuous integration that Debian 12 lacks.
+name: blockdb-ci
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  - buf=1.66.0
+  - grpcurl=1.9.3

@@ -225,8 +225,7 @@ final class Asking {
             return;
         }
         String type = plain(answer.header("Content-Type"));
-        for (Map.Entry<String, @Nullable Object> media :
-                JsonTree.object(response.get("content")).entrySet()) {
+        for (Map.Entry<String, @Nullable Object> media : Description.forms(response).entrySet()) {
             if (plain(media.getKey()).equals(type)) {
                 Object schema = JsonTree.object(media.getValue()).get("schema");
                 if (schema != null) {

@@ -77,6 +77,15 @@ public final class Description {
         }
     }
 
+    /** All media types of a response, also those that generated clients leave out. */
+    static Map<String, @Nullable Object> forms(Map<String, @Nullable Object> response) {
+        Map<String, @Nullable Object> forms = new LinkedHashMap<>();
+        for (String field : List.of("content", "x-other-content")) {
+            forms.putAll(JsonTree.object(response.getOrDefault(field, Map.of())));
+        }
+        return forms;
+    }
+
     /** The whole document. */
     Map<String, @Nullable Object> document() {
         return document;

@@ -55,7 +55,7 @@ class OpenApiTest {
                 }
             }
             operation.responses().forEach((status, response) -> {
-                for (Object media : content(response).values()) {
+                for (Object media : Description.forms(response).values()) {
                     Map<String, @Nullable Object> form = JsonTree.object(media);
                     if (form.containsKey("example")) {
                         problems.addAll(prefixed(at + " " + status, form.get("schema"), form.get("example")));
@@ -66,8 +66,49 @@ class OpenApiTest {
         assertEquals(List.of(), problems);
     }
 
-    private static Map<String, @Nullable Object> content(Map<String, @Nullable Object> response) {
-        return response.get("content") == null ? Map.of() : JsonTree.object(response.get("content"));
+    /** A generator makes a union of all media types of a response, and a required field of one with a default. */
+    @Test
+    void generatedTypesAreUsable() {
+        List<String> problems = new ArrayList<>();
+        for (Description.Operation operation : description.operations().values()) {
+            if (operation.body() != null) {
+                checkTypes(operation.id() + " body", operation.body(), problems);
+            }
+            operation.responses().forEach((status, response) -> {
+                String at = operation.id() + " " + status;
+                Map<String, @Nullable Object> content = JsonTree.object(response.getOrDefault("content", Map.of()));
+                List<@Nullable Object> schemas = content.values().stream()
+                        .map(media -> JsonTree.object(media).get("schema"))
+                        .distinct()
+                        .toList();
+                if (schemas.size() > 1) {
+                    problems.add(at + " has several types: move all but JSON to x-other-content");
+                }
+                schemas.forEach(schema -> checkTypes(at, schema == null ? Map.of() : schema, problems));
+            });
+        }
+        assertEquals(List.of(), problems);
+    }
+
+    private void checkTypes(String at, @Nullable Object part, List<String> problems) {
+        Map<String, @Nullable Object> schema = description.schemas().resolved(part);
+        if (schema.containsKey("default")) {
+            problems.add(at + " has a default: name it in the description");
+        }
+        if (!schema.containsKey("type") && !schema.containsKey("allOf")) {
+            problems.add(at + " has no type");
+        }
+        if ("object".equals(schema.get("type"))
+                && !schema.containsKey("properties")
+                && !schema.containsKey("additionalProperties")) {
+            problems.add(at + " is an object that can have no fields");
+        }
+        JsonTree.array(schema.get("allOf")).forEach(one -> checkTypes(at, one, problems));
+        JsonTree.object(schema.getOrDefault("properties", Map.of()))
+                .forEach((name, field) -> checkTypes(at + "." + name, field, problems));
+        if (schema.containsKey("items")) {
+            checkTypes(at + "[]", schema.get("items"), problems);
+        }
     }
 
     private List<String> prefixed(String prefix, @Nullable Object schema, @Nullable Object value) {

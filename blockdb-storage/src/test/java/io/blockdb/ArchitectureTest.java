@@ -36,6 +36,7 @@ class ArchitectureTest {
             Map.entry("proof", List.of("base")),
             Map.entry("access", List.of("base")),
             Map.entry("tls", List.of("proof")),
+            Map.entry("input", List.of()),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
             Map.entry("memtable", List.of("base")),
@@ -67,6 +68,7 @@ class ArchitectureTest {
     /** For each package, the third-party packages that it may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
             "io", List.of("net.openhft..", "com.sun.nio.file.."),
+            "input", List.of("com.fasterxml.jackson.core.."),
             "tls", List.of("javax.net.ssl.."),
             "sstable", List.of("net.jpountz.."),
             "ledger", List.of("net.jpountz.."),

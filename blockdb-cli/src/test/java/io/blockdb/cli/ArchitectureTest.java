@@ -44,6 +44,7 @@ class ArchitectureTest {
                 "io.blockdb.db",
                 "io.blockdb.service",
                 "io.blockdb.tls",
+                "io.blockdb.input",
                 "io.blockdb.access",
                 "io.blockdb.proof",
                 "io.blockdb.base",

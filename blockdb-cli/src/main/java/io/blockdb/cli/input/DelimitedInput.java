@@ -2,7 +2,7 @@ package io.blockdb.cli.input;
 
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.Utf8;
+import io.blockdb.input.Utf8;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

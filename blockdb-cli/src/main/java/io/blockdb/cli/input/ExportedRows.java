@@ -3,7 +3,7 @@ package io.blockdb.cli.input;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.UsageException;
-import io.blockdb.cli.output.Utf8;
+import io.blockdb.input.Utf8;
 import java.time.InstantSource;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.input;
 
 import io.blockdb.cli.output.UsageException;
-import io.blockdb.cli.output.Utf8;
+import io.blockdb.input.Utf8;
 import java.nio.charset.Charset;
 import java.nio.charset.IllegalCharsetNameException;
 import java.nio.charset.StandardCharsets;

@@ -3,6 +3,9 @@ package io.blockdb.cli.input;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.input.RowOperations.Footer;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.input.InputException;
+import io.blockdb.input.JsonInput;
+import io.blockdb.input.KeyTemplate;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -182,6 +185,8 @@ public final class InputOptions {
     private static boolean isDocument(InputText opened) throws IOException {
         try (JsonInput head = new JsonInput(new ByteArrayInputStream(opened.head()))) {
             return head.next() && (head.isDocument() || head.offset() == opened.head().length && isNested(head.text()));
+        } catch (InputException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
         }
     }
 
@@ -351,8 +356,12 @@ public final class InputOptions {
         if (valueField != null && keyField == null && keyTemplate == null) {
             throw new UsageException("--value needs --key or --key-template");
         }
-        return keyField != null
-                ? KeyTemplate.ofField(keyField)
-                : keyTemplate != null ? KeyTemplate.parse(keyTemplate) : null;
+        try {
+            return keyField != null
+                    ? KeyTemplate.ofField(keyField)
+                    : keyTemplate != null ? KeyTemplate.parse("--key-template", keyTemplate) : null;
+        } catch (InputException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
     }
 }

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.input.ObjectParser;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;

@@ -1,12 +1,15 @@
 package io.blockdb.cli.input;
 
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.input.InputException;
+import io.blockdb.input.JsonInput;
 import java.io.IOException;
 
 /** The JSON objects of a file. */
 final class JsonOperations implements OperationInput {
     /** Converts JSON objects to operations and tables. */
     interface Mapping {
-        /** @throws io.blockdb.cli.output.UsageException if the object is malformed or cannot be written */
+        /** @throws UsageException if the object is malformed or cannot be written */
         InputLine map(long number, String line) throws IOException;
     }
 
@@ -30,7 +33,11 @@ final class JsonOperations implements OperationInput {
 
     @Override
     public InputLine read() throws IOException {
-        return mapping.map(objects.line(), objects.text());
+        try {
+            return mapping.map(objects.line(), objects.text());
+        } catch (InputException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
     }
 
     @Override

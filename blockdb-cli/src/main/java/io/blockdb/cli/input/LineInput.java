@@ -3,6 +3,7 @@ package io.blockdb.cli.input;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.input.JsonInput;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
@@ -16,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class LineInput implements Closeable {
-    /** Longer than any operation: a value of 4 MiB, each byte written as an escape of six characters. */
-    public static final int LINE_MAX = 26 << 20;
+    /** The most bytes of a line. */
+    public static final int LINE_MAX = JsonInput.LINE_MAX;
 
     private static final int READ_SIZE = 64 << 10;
 

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.input.InputException;
+import io.blockdb.input.ObjectParser;
 import java.io.IOException;
 import java.time.InstantSource;
 
@@ -42,11 +44,15 @@ public final class OperationParser {
      */
     InputLine parseAny(long number, String line) throws IOException {
         fields.begin();
-        ObjectParser.parse(line, parser -> {
-            while (parser.nextToken() != JsonToken.END_OBJECT) {
-                field(parser.currentName(), parser);
-            }
-        });
+        try {
+            ObjectParser.OF_FILES.parse(line, parser -> {
+                while (parser.nextToken() != JsonToken.END_OBJECT) {
+                    field(parser.currentName(), parser);
+                }
+            });
+        } catch (InputException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
         return fields.line(number);
     }
 

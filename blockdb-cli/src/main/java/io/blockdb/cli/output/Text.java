@@ -1,5 +1,6 @@
 package io.blockdb.cli.output;
 
+import io.blockdb.input.Utf8;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.data.KeySet;
 import io.blockdb.cli.input.OperationLine;
+import io.blockdb.input.Utf8;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.nio.ByteBuffer;

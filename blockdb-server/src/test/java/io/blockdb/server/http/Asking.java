@@ -225,7 +225,8 @@ final class Asking {
             return;
         }
         String type = plain(answer.header("Content-Type"));
-        for (Map.Entry<String, @Nullable Object> media : Description.forms(response).entrySet()) {
+        for (Map.Entry<String, @Nullable Object> media :
+                Description.forms(response).entrySet()) {
             if (plain(media.getKey()).equals(type)) {
                 Object schema = JsonTree.object(media.getValue()).get("schema");
                 if (schema != null) {

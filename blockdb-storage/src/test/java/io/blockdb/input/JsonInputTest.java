@@ -1,4 +1,4 @@
-package io.blockdb.cli.input;
+package io.blockdb.input;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,4 +1,4 @@
-package io.blockdb.cli.output;
+package io.blockdb.input;
 
 /** Checks whether bytes are UTF-8 (RFC 3629), without decoding them. */
 public final class Utf8 {

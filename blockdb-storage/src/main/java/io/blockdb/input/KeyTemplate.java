@@ -1,27 +1,26 @@
-package io.blockdb.cli.input;
+package io.blockdb.input;
 
-import io.blockdb.cli.output.UsageException;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Describes how a key is made of the fields of a row: {@code --key FIELD}, or {@code --key-template} as in
+ * Describes how a key is made of the fields of a row: one field, or a template such as
  * {@code order/{year}/{id}}. In a template, <code>{{</code> and <code>}}</code> are braces, and <code>{#line}</code> is
  * the number of the line.
  *
  * <p>Threading: immutable.
  */
-final class KeyTemplate {
+public final class KeyTemplate {
     private static final String LINE = "#line";
 
     private static final int LINE_DIGITS = 10;
 
     /** A part of a key: the value of a field, the line number, or fixed text. */
-    record Part(String text, boolean isField) {
+    public record Part(String text, boolean isField) {
         private static final Part LINE_NUMBER = new Part("", false);
 
         /** Whether this part is the line number. */
-        boolean isLine() {
+        public boolean isLine() {
             return equals(LINE_NUMBER); // fixed text is never empty
         }
     }
@@ -33,16 +32,17 @@ final class KeyTemplate {
     }
 
     /** The key is the field's value. */
-    static KeyTemplate ofField(String field) {
+    public static KeyTemplate ofField(String field) {
         return new KeyTemplate(List.of(new Part(field, true)));
     }
 
     /**
      * Parses a template.
      *
-     * @throws UsageException if a brace is not closed or not opened, or the template names no field
+     * @param option the name under which the user gave it, for messages
+     * @throws InputException if a brace is not closed or not opened, or the template names no field
      */
-    static KeyTemplate parse(String template) {
+    public static KeyTemplate parse(String option, String template) {
         List<Part> parts = new ArrayList<>();
         StringBuilder literal = new StringBuilder();
         int fields = 0;
@@ -55,7 +55,7 @@ final class KeyTemplate {
             } else if (c == '{') {
                 int close = template.indexOf('}', i);
                 if (close < 0) {
-                    throw unbalanced(i, "{ is not closed by }");
+                    throw unbalanced(option, i, "{ is not closed by }");
                 }
                 flush(literal, parts);
                 String name = template.substring(i + 1, close);
@@ -63,20 +63,20 @@ final class KeyTemplate {
                 fields++;
                 i = close;
             } else if (c == '}') {
-                throw unbalanced(i, "} has no { before it; write }} for a brace");
+                throw unbalanced(option, i, "} has no { before it; write }} for a brace");
             } else {
                 literal.append(c);
             }
         }
         flush(literal, parts);
         if (fields == 0) {
-            throw new UsageException("--key-template names no field; an example is 'order/{year}/{id}'");
+            throw new InputException(option + " names no field; an example is 'order/{year}/{id}'");
         }
         return new KeyTemplate(parts);
     }
 
-    private static UsageException unbalanced(int index, String what) {
-        return new UsageException("--key-template, column " + (index + 1) + ": " + what);
+    private static InputException unbalanced(String option, int index, String what) {
+        return new InputException(option + ", column " + (index + 1) + ": " + what);
     }
 
     private static void flush(StringBuilder literal, List<Part> parts) {
@@ -87,13 +87,13 @@ final class KeyTemplate {
     }
 
     /** A line number with ten digits, so that keys sort in the order of the lines. */
-    static String lineNumber(long line) {
+    public static String lineNumber(long line) {
         String digits = Long.toString(line);
         return "0".repeat(Math.max(0, LINE_DIGITS - digits.length())) + digits;
     }
 
     /** The parts of the key in order. */
-    List<Part> parts() {
+    public List<Part> parts() {
         return parts;
     }
 }

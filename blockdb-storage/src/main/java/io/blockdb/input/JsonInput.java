@@ -1,11 +1,9 @@
-package io.blockdb.cli.input;
+package io.blockdb.input;
 
-import io.blockdb.cli.output.Sizes;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.UsageException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
@@ -17,14 +15,18 @@ import java.util.Arrays;
  *
  * <p>Threading: one thread at a time.
  */
-final class JsonInput implements Closeable {
+public final class JsonInput implements Closeable {
+    /** Longer than any operation: a value of 4 MiB, each byte written as an escape of six characters. */
+    public static final int LINE_MAX = 26 << 20;
+
     private static final int READ_SIZE = 256 << 10;
 
     /** Begins each text in a JSON text sequence (RFC 7464). */
     private static final byte RECORD_SEPARATOR = 0x1e;
 
     private final InputStream in;
-    private byte[] buffer = new byte[READ_SIZE];
+    private final int lineMax;
+    private byte[] buffer;
     /** Offset in the input of {@code buffer[0]}. */
     private long base;
     /** The object is {@code buffer[begin, begin + length)}; the buffer is filled up to {@code end}. */
@@ -50,12 +52,25 @@ final class JsonInput implements Closeable {
 
     private boolean tooLong;
 
-    JsonInput(InputStream in) {
+    /** Reads a stream. */
+    public JsonInput(InputStream in) {
         this.in = in;
+        this.lineMax = LINE_MAX;
+        this.buffer = new byte[READ_SIZE];
+    }
+
+    /** Reads {@code text[from, to)} in place, with objects of any length. Offsets are indexes of the array. */
+    public JsonInput(byte[] text, int from, int to) {
+        this.in = InputStream.nullInputStream();
+        this.lineMax = Integer.MAX_VALUE;
+        this.buffer = text;
+        this.begin = from;
+        this.end = to;
+        this.ended = true;
     }
 
     /** Reads the next object; false at the end of the input. */
-    boolean next() throws IOException {
+    public boolean next() throws IOException {
         begin += length + trailing;
         linesBefore += breaks;
         length = 0;
@@ -74,38 +89,48 @@ final class JsonInput implements Closeable {
     }
 
     /** Number of the object's first line, from 1. */
-    long line() {
+    public long line() {
         return linesBefore + 1;
     }
 
+    /** Offset of the object in the input. */
+    public long start() {
+        return base + begin;
+    }
+
+    /** The bytes of the object, without its line end. */
+    public int length() {
+        return length;
+    }
+
     /** How many bytes of the input end with the object and its line end. */
-    long offset() {
+    public long offset() {
         return base + begin + length + trailing;
     }
 
     /** How many lines of the input end in these bytes. */
-    long linesEnded() {
+    public long linesEnded() {
         return linesBefore + breaks;
     }
 
     /** Whether objects are in an array or span several lines. Then nothing after a damaged object can be read. */
-    boolean isDocument() {
+    public boolean isDocument() {
         return array || spread;
     }
 
     /**
      * The text of the object. If it spans several lines, they are joined.
      *
-     * @throws UsageException if the object is too long, or not valid UTF-8
+     * @throws InputException if the object is too long, or not valid UTF-8
      */
-    String text() {
+    public String text() {
         if (tooLong) {
-            throw new UsageException("the line is longer than " + Sizes.format(LineInput.LINE_MAX));
+            throw new InputException("the line is longer than " + (LINE_MAX >> 20) + " MB");
         }
-        String text = Text.decode(buffer, begin, length);
-        if (text == null) {
-            throw new UsageException("the line is not valid UTF-8");
+        if (!Utf8.isValid(buffer, begin, begin + length)) {
+            throw new InputException("the line is not valid UTF-8");
         }
+        String text = new String(buffer, begin, length, StandardCharsets.UTF_8);
         return text.indexOf('\n') < 0 && text.indexOf('\r') < 0 ? text : onOneLine(text);
     }
 
@@ -132,7 +157,7 @@ final class JsonInput implements Closeable {
      * @param offset bytes of the input to skip
      * @param lines how many lines end in these bytes
      */
-    void skipTo(long offset, long lines) throws IOException {
+    public void skipTo(long offset, long lines) throws IOException {
         in.skipNBytes(offset);
         base = offset;
         linesBefore = lines;
@@ -236,7 +261,7 @@ final class JsonInput implements Closeable {
                 length = i;
                 return;
             }
-            if (i > LineInput.LINE_MAX) {
+            if (i > lineMax) {
                 tooLong();
                 return;
             }
@@ -292,7 +317,7 @@ final class JsonInput implements Closeable {
     private void restOfLine() throws IOException {
         while (has(length) && buffer[begin + length] != '\n' && buffer[begin + length] != '\r') {
             length++;
-            if (length > LineInput.LINE_MAX) {
+            if (length > lineMax) {
                 tooLong();
                 return;
             }
@@ -306,8 +331,8 @@ final class JsonInput implements Closeable {
     /** Skips the line. */
     private void tooLong() throws IOException {
         if (isDocument()) {
-            throw new IOException("line " + line() + ": the JSON object that begins here is longer than "
-                    + Sizes.format(LineInput.LINE_MAX));
+            throw new IOException(
+                    "line " + line() + ": the JSON object that begins here is longer than " + (LINE_MAX >> 20) + " MB");
         }
         tooLong = true;
         length = 0;

@@ -63,7 +63,9 @@ class ArchitectureTest {
             Map.entry("", List.of("picocli..", "ch.qos.logback..", "io.blockdb.io", "io.blockdb.raft..")),
             Map.entry(".redis", List.of("org.eclipse.jetty..")),
             Map.entry(".net", List.of("org.eclipse.jetty..")),
-            Map.entry(".http.routes", List.of("io.javalin..", "jakarta.servlet..", JSON, "io.blockdb.locks")),
+            Map.entry(
+                    ".http.routes",
+                    List.of("io.javalin..", "jakarta.servlet..", JSON, "io.blockdb.locks", "io.blockdb.input")),
             Map.entry(".http", List.of("io.javalin..", "org.eclipse.jetty..", "jakarta.servlet..", "kotlin..", JSON)),
             Map.entry(".http.json", List.of("com.fasterxml.jackson..")),
             Map.entry(".transactions", List.of("io.blockdb.locks")),

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
@@ -40,15 +41,17 @@ public final class Body {
     private final Request request;
     private final int bytesMax;
     private final Duration timeout;
+    private final Supplier<Problem> tooSlow;
     private final long announced;
     private final long begun = System.nanoTime();
     private byte[] bytes;
     private int length;
 
-    private Body(Context ctx, int bytesMax, Duration timeout) {
+    private Body(Context ctx, int bytesMax, Duration timeout, Supplier<Problem> tooSlow) {
         this.request = ServletContextRequest.getServletContextRequest(ctx.req());
         this.bytesMax = bytesMax;
         this.timeout = timeout;
+        this.tooSlow = tooSlow;
         this.announced = request.getLength();
         if (announced > bytesMax) {
             throw tooLong(bytesMax);
@@ -79,9 +82,21 @@ public final class Body {
      * @param timeout how long the body may take to arrive
      */
     private static Handler first(int bytesMax, Duration timeout, Handler next) {
+        Handler reading = ofAnyType(bytesMax, timeout, () -> Problem.invalid("the body arrived too slowly"), next);
         return ctx -> {
             checkType(ctx);
-            Body body = new Body(ctx, bytesMax, timeout);
+            reading.handle(ctx);
+        };
+    }
+
+    /**
+     * Calls the handler once the body has arrived, whatever its type is.
+     *
+     * @param tooSlow the answer to a body that takes longer than the timeout
+     */
+    static Handler ofAnyType(int bytesMax, Duration timeout, Supplier<Problem> tooSlow, Handler next) {
+        return ctx -> {
+            Body body = new Body(ctx, bytesMax, timeout, tooSlow);
             if (body.read()) {
                 ctx.attribute(BYTES, body.whole());
                 next.handle(ctx);
@@ -173,7 +188,7 @@ public final class Body {
                 return true;
             }
             if (System.nanoTime() - begun > timeout.toNanos()) {
-                throw tooSlow();
+                throw tooSlow.get();
             }
         }
     }
@@ -250,15 +265,11 @@ public final class Body {
     /** A server that is stopping waits only a second. */
     private Problem tookTooLong() {
         return request.getConnectionMetaData().getConnector().getServer().isRunning()
-                ? tooSlow()
+                ? tooSlow.get()
                 : new Problem(
                                 Problem.Kind.NOT_READY,
                                 "the server is stopping, and nothing was written: repeat the request soon")
                         .retryAfter(1);
-    }
-
-    private static Problem tooSlow() {
-        return Problem.invalid("the body arrived too slowly");
     }
 
     private static Problem cutShort() {

@@ -62,8 +62,15 @@ public final class RequestMemory {
         long length = ctx.req().getContentLengthLong();
         boolean unknown = length < 0 && ctx.header("Transfer-Encoding") != null;
         if (unknown || (length > SMALL_BODY && length <= bytesMax)) {
-            long bytes = BODY_COPIES * (unknown ? bytesMax : length);
-            take(body, Math.min(bytes, budget.largest()), "too many large bodies are in transit");
+            countBodyAs(unknown ? bytesMax : length);
+        }
+    }
+
+    /** Counts the body as one of at least this length. That is for a body that grows when it is unpacked or parsed. */
+    public void countBodyAs(long length) {
+        long missing = Math.min(BODY_COPIES * length, budget.largest()) - body.held();
+        if (length > SMALL_BODY && missing > 0) {
+            take(body, missing, "too many large bodies are in transit");
         }
     }
 

@@ -7,10 +7,13 @@ import io.blockdb.db.ConflictException;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
+import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.At;
 import io.blockdb.service.Consistency;
+import io.blockdb.service.Detail;
+import io.blockdb.service.Entry;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Task;
@@ -19,10 +22,12 @@ import io.blockdb.service.Written;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,6 +141,51 @@ public final class GuardedStore implements HostedStore {
                         "a unique index already has a value of this write; nothing was written");
             default -> failure;
         };
+    }
+
+    /** What a write-once key has, compared with a value. */
+    public enum Stored {
+        /** The key is free. */
+        NOTHING,
+        /** The same value. */
+        SAME,
+        /** A value that was erased. */
+        ERASED,
+        /** Another value. */
+        OTHER,
+        /** A value of another author, which the caller may not read. */
+        HIDDEN
+    }
+
+    /**
+     * Compares puts with what their keys have now. A writer who may not read gets a comparison only for its own entries.
+     *
+     * @param puts of one table
+     * @param lengths as in {@link At#announcing}. One value is read at a time
+     */
+    public CompletableFuture<List<Stored>> compare(List<Operation.Put> puts, IntConsumer lengths) {
+        return store.read(At.NOW.announcing(lengths))
+                .thenCompose(moment -> guard.current(Consistency.LINEARIZABLE, 0)
+                        .thenCompose(caller -> Task.later(guard.threads(), () -> compare(moment, caller, puts))));
+    }
+
+    private static List<Stored> compare(Moment moment, Caller caller, List<Operation.Put> puts) throws IOException {
+        List<Stored> stored = new ArrayList<>(puts.size());
+        for (Operation.Put put : puts) {
+            caller.requireWrite(put.table());
+            boolean reads = caller.mayRead(put.table());
+            Entry entry = moment.get(put.table(), put.key(), reads ? Detail.VALUE : Detail.AUTHOR);
+            if (entry == null) {
+                stored.add(Stored.NOTHING);
+            } else if (entry.revision().state() == Revision.State.ERASED) {
+                stored.add(Stored.ERASED);
+            } else if (reads || Objects.requireNonNull(entry.author()).id().equals(caller.id())) {
+                stored.add(Arrays.equals(entry.revision().value(), put.value()) ? Stored.SAME : Stored.OTHER);
+            } else {
+                stored.add(Stored.HIDDEN);
+            }
+        }
+        return stored;
     }
 
     static DuplicateKeyException exists() {

@@ -73,6 +73,7 @@ class OpenApiAnswersTest {
             ask("watch").with("table", "*").with("from", 0).with("values", true).expectEvents("last");
             ask("watch").with("from", 1_000_000).expect(409);
             tablesAsPaths();
+            new AskingWithEvents(asking).everything();
             about();
             members(server);
             badParameters();
@@ -396,12 +397,12 @@ class OpenApiAnswersTest {
         Asking.Request request = ask(id);
         switch (name) {
             case "prefix", "from", "to", "key" -> {
-                if (type.equals("string")) {
+                if (type.equals("string") && !id.equals("ingest")) {
                     request.with("encoding", "base64");
                 }
-                request.with(name, "!");
+                request.with(name, "{");
             }
-            case "table" -> request.with(name, "t".repeat(256));
+            case "table", "refused" -> request.with(name, "t".repeat(256));
             default -> request.with(name, "no such thing");
         }
         Answer answer = request.expect(400);

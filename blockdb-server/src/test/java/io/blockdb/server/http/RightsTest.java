@@ -98,6 +98,7 @@ class RightsTest {
                     rows(PROVES, "GET /api/v1/watch?table=t", "GET /{table}/subscribe/<key>"),
                     rows(WRITES, "DELETE /api/v1/keys/<key>?table=t", "DELETE /{table}/key/<key>"),
                     rows(WRITES, "POST /api/v1/put " + PUT, "POST /api/v1/batch {\"operations\":[" + PUT + "]}"),
+                    rows(WRITES, "POST /api/v1/ingest/{table}?key=id {\"id\":\"secret\"}"),
                     rows(WRITES, "PUT /{table}/key/<key> {\"value\":\"secret\"}"),
                     rows(WRITES, "POST /api/v1/tx/{tx_id}/put " + PUT, "POST /api/v1/tx/{tx_id}/delete " + KEY),
                     rows(AUDITS, "GET /api/v1/ledger/blocks", "GET /api/v1/ledger/blocks/{height}", "POST /verify"),

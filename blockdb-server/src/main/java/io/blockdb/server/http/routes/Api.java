@@ -61,6 +61,7 @@ public record Api(
         DocsResource docs = new DocsResource();
         List<Route> routes = Stream.of(
                         writes.routes(),
+                        new IngestResource(answers, config.limits(), timeout, memory).routes(),
                         new ReadResource(targets, reading, ledgers.proofs()).routes(),
                         new ScanResource(targets, reading).routes(),
                         new FindResource(targets, reading, timeout).routes(),

@@ -1,0 +1,202 @@
+package io.blockdb.server.http.routes;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.input.InputException;
+import io.blockdb.input.KeyTemplate;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.Access;
+import io.blockdb.server.http.Asked;
+import io.blockdb.server.http.Body;
+import io.blockdb.server.http.EventBody;
+import io.blockdb.server.http.Problems;
+import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.RequestMemory;
+import io.blockdb.server.http.Route;
+import io.blockdb.server.http.json.Names;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.security.GuardedStore;
+import io.blockdb.service.At;
+import io.blockdb.service.Deadline;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.Moment;
+import io.blockdb.service.Task;
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes events from log shippers. They repeat a request after 429 and 5xx, and drop it after any other 4xx. So a failure
+ * that may pass never has such a status.
+ *
+ * <p>Threading: any thread.
+ *
+ * @param answers runs the tasks that send the responses
+ * @param timeout how long a request may take
+ */
+record IngestResource(Executor answers, ServerConfig.Limits limits, Duration timeout, MemoryBudget memory) {
+    private static final int TEMPLATE_LENGTH_MAX = 1_000;
+
+    List<Route> routes() {
+        return List.of(new Route(
+                HandlerType.POST, "/api/v1/ingest/{table}", Access.WRITE, EventBody.first(limits, this::ingest)));
+    }
+
+    private void ingest(Context ctx) throws IOException {
+        GuardedStore store = Targets.store(ctx);
+        TableName table = Names.clientTable(ctx.pathParam("table"));
+        KeyTemplate key = template(ctx.queryParam("key"));
+        TableName aside = aside(ctx.queryParam("refused"), table);
+        store.check(table, true);
+        if (aside != null) {
+            store.check(aside, true);
+            if (store.hasUniqueIndex(table)) {
+                store.check(table, false); // The refused lines would show which values are taken.
+            }
+        }
+        String author = Asked.guard(ctx).caller().id();
+        Refusals refusals = new Refusals(aside, table, author, limits);
+        EventReader reader = new EventReader(
+                EventBody.text(ctx, limits.bodySize()), table, key, limits, RequestMemory.of(ctx), refusals);
+        List<Event> events = reader.read();
+        int tombstones = reader.tombstones();
+        if (aside == null) {
+            Ingestion.checkKeys(events, refusals);
+        }
+
+        BooleanSupplier always = () -> true;
+        ctx.attribute(Problems.RETRY_SAFE, always);
+        Deadline deadline = new Deadline(timeout);
+        Function<Refusals, Ingestion> start =
+                each -> new Ingestion(store, answers, limits, memory.forRequest(), deadline, each);
+        Ingestion good = start.apply(refusals);
+        Ingestion bad = start.apply(new Refusals(null, table, author, limits));
+        CompletableFuture<@Nullable Void> done = Task.start(() -> {
+            if (!events.isEmpty() || !refusals.entries().isEmpty()) {
+                makeWriteOnce(store, aside == null ? List.of(table) : List.of(table, aside));
+            }
+            return good.run(events).thenCompose(written -> bad.run(refusals.entries()));
+        });
+        ctx.future(() -> (Body.cameLate(ctx) ? done.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS) : done)
+                .handle((nothing, failure) -> {
+                    if (failure != null) {
+                        throw new CompletionException(forShipper(Task.cause(failure)));
+                    }
+                    Replies.success(ctx, json -> {
+                        json.writeStringField("table", table.toString());
+                        good.write(json);
+                        json.writeNumberField("tombstones", tombstones);
+                        refusals.write(json);
+                    });
+                    return ctx;
+                }));
+    }
+
+    /** A text with a brace is a template, and any other the name of a field. */
+    private static KeyTemplate template(@Nullable String text) {
+        if (text == null || text.isEmpty() || text.length() > TEMPLATE_LENGTH_MAX) {
+            throw Problem.invalid("key must be a field such as id, or a template such as {host}/{id}, of 1 to "
+                    + TEMPLATE_LENGTH_MAX + " characters");
+        }
+        KeyTemplate template;
+        try {
+            template = text.contains("{") || text.contains("}")
+                    ? KeyTemplate.parse("key", text)
+                    : KeyTemplate.ofField(text);
+        } catch (InputException e) {
+            throw Problem.invalid(String.valueOf(e.getMessage()));
+        }
+        if (template.parts().stream().anyMatch(KeyTemplate.Part::isLine)) {
+            throw Problem.invalid("key cannot have {#line}, because an event can have another line when it is sent"
+                    + " again: use fields of the event");
+        }
+        return template;
+    }
+
+    /** The table for refused events, or null. */
+    private static @Nullable TableName aside(@Nullable String name, TableName table) {
+        if (name == null) {
+            return null;
+        }
+        TableName aside;
+        try {
+            aside = Names.clientTable(name);
+        } catch (Problem problem) {
+            throw Problem.invalid("refused: " + problem.text());
+        }
+        if (aside.equals(table)) {
+            throw Problem.invalid("refused must name another table than '" + table + "'");
+        }
+        return aside;
+    }
+
+    /**
+     * Makes sure that tables are write-once for good. A new one is created, because somebody could otherwise create it as
+     * versioned before the first event arrives.
+     */
+    private static void makeWriteOnce(GuardedStore store, List<TableName> tables) throws IOException {
+        List<TableName> unknown = new ArrayList<>();
+        for (TableName table : tables) {
+            if (!isWriteOnce(store, table)) {
+                unknown.add(table);
+            }
+        }
+        for (TableName table : unknown) {
+            try {
+                store.createForWriter(new Operation.CreateTable(table, TablePolicy.WRITE_ONCE, false));
+            } catch (RefusedException e) {
+                if (!isWriteOnce(store, table)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /**
+     * Whether a table exists, by its declaration or by its entries. Then its policy never changes.
+     *
+     * @throws Problem if it is versioned
+     */
+    private static boolean isWriteOnce(GuardedStore store, TableName table) throws IOException {
+        TableInfo known = store.table(table);
+        if (!known.declared()) {
+            known = Task.await(store.read(At.NOW)).tables(false).stream()
+                    .map(Moment.Table::info)
+                    .filter(info -> info.name().equals(table))
+                    .findAny()
+                    .orElse(null);
+        }
+        if (known != null && known.policy() != TablePolicy.WRITE_ONCE) {
+            throw new Problem(
+                            Problem.Kind.CONFLICT,
+                            "table '" + table + "' is versioned, so an event that is sent again could replace a newer"
+                                    + " one: use a write-once table, and put the event's version into its key")
+                    .with("reason", "NOT_WRITE_ONCE");
+        }
+        return known != null;
+    }
+
+    private Throwable forShipper(Throwable failure) {
+        ErrorCode code = ErrorCode.of(failure);
+        if (code == ErrorCode.LOCKED || code == ErrorCode.DEADLOCK) {
+            return new Problem(Problem.Kind.NOT_READY, "a transaction has locked a key: repeat the request")
+                    .retryAfter(1);
+        }
+        return failure instanceof TimeoutException ? Problems.late(timeout.toMillis()) : failure;
+    }
+}

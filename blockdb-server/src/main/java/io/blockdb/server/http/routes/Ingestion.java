@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -105,10 +106,10 @@ final class Ingestion {
         WriteBatch batch = new WriteBatch();
         now.forEach(event ->
                 batch.put(event.put().table(), event.put().key(), event.put().value()));
-        return store.write(batch, answers)
-                .handle((done, failure) ->
-                        failure == null ? written(done, events, later) : refused(failure, now, later))
-                .thenCompose(rest -> rest);
+        CompletableFuture<Written> write = store.write(batch, answers);
+        return write.handle((done, failure) -> Optional.ofNullable(failure))
+                .thenCompose(failure ->
+                        failure.isEmpty() ? written(write.join(), events, later) : refused(failure.get(), now, later));
     }
 
     /** Finds the events of the next batch. It has each key once, and is within the limits. */

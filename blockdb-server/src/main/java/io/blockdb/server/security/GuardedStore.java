@@ -162,16 +162,20 @@ public final class GuardedStore implements HostedStore {
      *
      * @param puts of one table
      * @param lengths as in {@link At#announcing}. One value is read at a time
+     * @param goingOn called for each put; an exception that it throws ends the comparison
      */
-    public CompletableFuture<List<Stored>> compare(List<Operation.Put> puts, IntConsumer lengths) {
+    public CompletableFuture<List<Stored>> compare(List<Operation.Put> puts, IntConsumer lengths, Runnable goingOn) {
         return store.read(At.NOW.announcing(lengths))
                 .thenCompose(moment -> guard.current(Consistency.LINEARIZABLE, 0)
-                        .thenCompose(caller -> Task.later(guard.threads(), () -> compare(moment, caller, puts))));
+                        .thenCompose(
+                                caller -> Task.later(guard.threads(), () -> compare(moment, caller, puts, goingOn))));
     }
 
-    private static List<Stored> compare(Moment moment, Caller caller, List<Operation.Put> puts) throws IOException {
+    private static List<Stored> compare(Moment moment, Caller caller, List<Operation.Put> puts, Runnable goingOn)
+            throws IOException {
         List<Stored> stored = new ArrayList<>(puts.size());
         for (Operation.Put put : puts) {
+            goingOn.run();
             caller.requireWrite(put.table());
             boolean reads = caller.mayRead(put.table());
             Entry entry = moment.get(put.table(), put.key(), reads ? Detail.VALUE : Detail.AUTHOR);

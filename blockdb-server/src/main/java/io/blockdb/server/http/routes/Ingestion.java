@@ -25,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,9 +93,7 @@ final class Ingestion {
         if (events.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        if (deadline.isOver()) {
-            return CompletableFuture.failedFuture(new TimeoutException());
-        }
+        deadline.run();
         List<Event> now = new ArrayList<>();
         List<Event> later = new ArrayList<>();
         divide(events, now, later);
@@ -169,12 +166,15 @@ final class Ingestion {
         if (events.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return store.compare(events.stream().map(Event::put).toList(), length -> {
-                    memory.close();
-                    memory.take(length, "a stored event");
-                })
+        return store.compare(events.stream().map(Event::put).toList(), this::hold, deadline)
                 .whenComplete((stored, failure) -> memory.close())
                 .thenCompose(stored -> write(missing(events, stored), true));
+    }
+
+    /** Counts a stored value in place of the one before it. */
+    private void hold(int length) {
+        memory.close();
+        memory.take(length, "a stored event");
     }
 
     /** Counts or refuses the events whose keys are taken, and returns the others. */

@@ -47,9 +47,12 @@ final class ServerProcess implements AutoCloseable {
      * @param folder the folder for its output; the database is in its folder {@code data}
      */
     static ServerProcess startWithHeap(String heap, Path folder, String... more) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                SERVER, "--port", "0", "--data-dir", folder.resolve("data").toString(), "--memtable-size", "8MB"));
+        List<String> command = new ArrayList<>(
+                List.of(SERVER, "--data-dir", folder.resolve("data").toString(), "--memtable-size", "8MB"));
         command.addAll(Arrays.asList(more));
+        if (!command.contains("--port")) {
+            command.addAll(List.of("--port", "0"));
+        }
         Path err = folder.resolve("err");
         ProcessBuilder builder = Launched.prepare(command.toArray(String[]::new))
                 .directory(folder.toFile())

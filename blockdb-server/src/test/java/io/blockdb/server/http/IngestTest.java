@@ -14,9 +14,12 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
 import io.blockdb.db.KeyRange;
+import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.server.http.RunningServer.Answer;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import io.blockdb.testing.Seed;
 import java.io.ByteArrayOutputStream;
@@ -84,6 +87,10 @@ class IngestTest {
     }
 
     private String token(String name, Grant grant) throws IOException {
+        return token(db, name, grant);
+    }
+
+    private static String token(BlockDb db, String name, Grant grant) throws IOException {
         String id = db.principals().add(name, List.of(grant), "").id();
         return "Authorization: Bearer "
                 + db.principals().createToken(id, "", 0, "").text().reveal();
@@ -262,6 +269,17 @@ class IngestTest {
     }
 
     @Test
+    void aLockedKeyIsWorthSendingAgain() throws IOException {
+        send(A);
+        server.fail(new StoreException(ErrorCode.LOCKED, "the key is locked"), true);
+        try {
+            assertRefused(503, "a transaction has locked a key", () -> send(B));
+        } finally {
+            server.fail(null, false);
+        }
+    }
+
+    @Test
     void batchesMayBeCutDifferentlyAndRepeatAnEvent() throws IOException {
         assertCounts("written 10", send(events(0, 10)));
         assertCounts("written 5, existing 5", send(events(5, 15)));
@@ -415,25 +433,28 @@ class IngestTest {
 
     @Test
     @Tag("full")
-    void everyMemberOfAClusterWithShardsTakesEvents(@TempDir Path directory) throws Exception {
-        try (ShardedServers cluster = new ShardedServers(directory, 3, Map.of())) {
-            cluster.growTo(4);
+    void everyMemberOfAClusterWithShardsTakesEventsOfAWriter(@TempDir Path directory) throws Exception {
+        String writer;
+        String reader;
+        try (BlockDb first = BlockDb.open(directory.resolve("node0"), Options.defaults())) {
+            writer = token(first, "writer", Grant.of(Role.WRITER));
+            reader = token(first, "reader", Grant.of(Role.READER));
+        }
+        try (ShardedServers cluster = new ShardedServers(directory, 3, Map.of("auth.enabled", "true"))) {
+            cluster.growTo(4, reader);
             List<Integer> ports = IntStream.range(0, 4)
                     .mapToObj(i -> cluster.member(i).port())
                     .toList();
-            assertEquals(200, race(ports, "t", "X-Nothing: 1"));
+            assertEquals(200, race(ports, "t", writer));
 
-            String body = events(150, 250) + "{\"id\":7,\"x\":0}";
+            byte[] body = (events(150, 250) + "{\"id\":7,\"x\":0}").getBytes(UTF_8);
             for (int port : ports) {
-                Answer refused = send(port, "t?key=id", body.getBytes(UTF_8));
+                Answer refused = send(port, "t?key=id", body, writer);
                 assertEquals("101", refused.field("line"), refused::toString);
             }
-            assertCounts(
-                    "written 50, existing 50, refused 1",
-                    send(ports.get(3), "t?key=id&refused=r", body.getBytes(UTF_8)));
-            assertEquals(
-                    "250",
-                    cluster.member(1).get("/api/v1/scan?table=t&count=true").field("count"));
+            assertCounts("written 50, existing 50, refused 1", send(ports.get(3), "t?key=id&refused=r", body, writer));
+            Answer count = cluster.member(1).get("/api/v1/scan?table=t&count=true", reader);
+            assertEquals("250", count.field("count"));
         }
     }
 }

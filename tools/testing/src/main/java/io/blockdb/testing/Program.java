@@ -29,7 +29,9 @@ public enum Program {
     /** The one of util-linux. That of BSD has other options. */
     SCRIPT("bsdutils", List.of("script"), "--version"),
     SHA256SUM("coreutils", List.of("sha256sum"), "--version"),
-    SQLITE3("sqlite3", List.of("sqlite3"), "--version");
+    SQLITE3("sqlite3", List.of("sqlite3"), "--version"),
+    /** The package of its HTTP destination brings the program. Debian has it on the PATH of root only. */
+    SYSLOG_NG("syslog-ng-mod-http", List.of("syslog-ng", "/usr/sbin/syslog-ng"), "--version");
 
     private static final String REQUIRED = "BLOCKDB_REQUIRE_PROGRAMS";
 
@@ -69,7 +71,7 @@ public enum Program {
     private @Nullable Path find(String searchPath) {
         for (String name : names) {
             for (String directory : searchPath.split(File.pathSeparator, -1)) {
-                Path candidate = Path.of(directory, name);
+                Path candidate = Path.of(directory).resolve(name);
                 if (Files.isRegularFile(candidate) && Files.isExecutable(candidate)) {
                     return candidate;
                 }

@@ -2,7 +2,7 @@ package io.blockdb.server.http;
 
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import java.io.ByteArrayInputStream;

@@ -20,7 +20,7 @@ import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.json.ByteText;
 import io.blockdb.server.http.json.Names;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;

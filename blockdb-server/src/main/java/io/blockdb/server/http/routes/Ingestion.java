@@ -6,7 +6,7 @@ import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Shown;
+import io.blockdb.server.net.Shown;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.MemoryBudget;

@@ -65,7 +65,9 @@ class ArchitectureTest {
             Map.entry(".redis", List.of("org.eclipse.jetty..")),
             Map.entry(".grpc", List.of("org.eclipse.jetty..", "com.google.protobuf..", "io.blockdb.v1..", JSON)),
             Map.entry(".net", List.of("org.eclipse.jetty..")),
-            Map.entry(".http.routes", List.of("io.javalin..", "jakarta.servlet..", JSON, "io.blockdb.locks")),
+            Map.entry(
+                    ".http.routes",
+                    List.of("io.javalin..", "jakarta.servlet..", JSON, "io.blockdb.locks", "io.blockdb.input")),
             Map.entry(".http", List.of("io.javalin..", "org.eclipse.jetty..", "jakarta.servlet..", "kotlin..", JSON)),
             Map.entry(".http.json", List.of("com.fasterxml.jackson..")),
             Map.entry(".transactions", List.of("io.blockdb.locks")),

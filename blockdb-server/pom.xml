@@ -112,6 +112,20 @@
     </dependency>
   </dependencies>
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The pages check proofs with the verifier of the JavaScript client. -->
+      <resource>
+        <directory>../clients/js/src/verifier</directory>
+        <targetPath>io/blockdb/server/http/docs</targetPath>
+        <excludes>
+          <exclude>index.js</exclude>
+          <exclude>layout.js</exclude>
+        </excludes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -1,13 +1,13 @@
-// Tests the receipt check of the page /check with the test vectors of LEDGER.md. Usage:
+// Tests the verifier of clients/js, which the pages use, with the test vectors of LEDGER.md. Usage:
 //   node check_receipt_test.mjs ledger-v1.json receipt.json blockdb.vkey
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import page from "./scripts.mjs";
+import * as verifier from "../../../../clients/js/src/verifier/index.js";
 
 const [vectorsFile, sampleFile, keyFile] = process.argv.slice(2);
 const read = (file) => readFileSync(file, "utf8");
-const { checkReceipt, keysIn, parseSigners, parseCheckpoint, checkSignatures, Refused } = page;
+const { checkReceipt, keysIn, parseSigners, parseCheckpoint, checkSignatures, Refused } = verifier;
 const vectors = JSON.parse(read(vectorsFile));
 let checks = 0;
 
@@ -24,7 +24,7 @@ async function holds(check) {
   }
 }
 
-/** One set of signers has keys of one ledger. The page makes a set for each ledger, so it takes such keys. */
+/** One set of signers has keys of one ledger. The verifier makes a set for each ledger, so it takes such keys. */
 const ofTwoLedgers = (vector) => vector.why.includes("keys of two names");
 
 async function checkAll(list, signers, accepted) {
@@ -59,6 +59,21 @@ for (const vector of [...vectors.notes, ...vectors.thresholds]) {
     checkSignatures(parseCheckpoint(vector.note), await parseSigners(vector.signers), vector.threshold),
   );
   assert.equal(found, ofTwoLedgers(vector) || (vector.accepted ?? vector.holds), vector.why);
+}
+for (const vector of vectors.refused_entries) {
+  assert.equal(await holds(() => verifier.parseEntry(Buffer.from(vector.entry, "base64"))), false, vector.why);
+}
+
+const tree = (size, root) => ({ size, root: Buffer.from(root, "hex") });
+for (const vector of [
+  ...vectors.ledgers.flatMap((ledger) => ledger.consistency).map((one) => ({ accepted: true, ...one })),
+  ...vectors.refused_consistency.map((one) => ({ ...one, accepted: false })),
+  ...vectors.consistency,
+]) {
+  const path = vector.proof.map((hash) => Buffer.from(hash, "base64"));
+  const grows = await verifier.growsInto(tree(vector.old_size, vector.old_root), tree(vector.new_size, vector.new_root), path);
+  assert.equal(grows, vector.accepted, vector.why);
+  checks++;
 }
 
 // No byte of a receipt can be changed without being noticed.

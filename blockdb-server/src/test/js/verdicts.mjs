@@ -2,19 +2,19 @@
 //   node verdicts.mjs KEY_FILE THRESHOLD FILE...
 
 import { readFileSync } from "node:fs";
-import page from "./scripts.mjs";
+import * as verifier from "../../../../clients/js/src/verifier/index.js";
 
 const [keyFile, threshold, ...files] = process.argv.slice(2);
-const signers = await page.parseSigners(page.keysIn(page.savedText(readFileSync(keyFile))));
+const signers = await verifier.parseSigners(verifier.keysIn(verifier.savedText(readFileSync(keyFile))));
 for (const file of files) {
   try {
-    const json = page.savedJson(page.savedText(readFileSync(file)));
-    await (page.isBundle(json) ? page.checkBundle : page.checkReceipt)(json, signers, Number(threshold));
+    const json = verifier.savedJson(verifier.savedText(readFileSync(file)));
+    await (verifier.isBundle(json) ? verifier.checkBundle : verifier.checkReceipt)(json, signers, Number(threshold));
     console.log("0");
   } catch (problem) {
-    if (!(problem instanceof page.Refused)) {
+    if (!(problem instanceof verifier.Refused)) {
       throw problem;
     }
-    console.log(problem instanceof page.Unreadable ? "3" : "1");
+    console.log(problem instanceof verifier.Unreadable ? "3" : "1");
   }
 }

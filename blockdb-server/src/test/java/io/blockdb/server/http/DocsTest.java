@@ -30,7 +30,19 @@ class DocsTest {
             Pattern.compile("(?:href|src)=\"((?!data:)[^\"#][^\"]*)\"|from \"([^\"]+)\"|fetch\\(base \\+ \"([^\"]+)\"");
 
     private static final List<String> SCRIPTS = List.of(
-            "answer.js", "docs.js", "element.js", "ledger.js", "proof.js", "receipt.js", "request.js", "session.js");
+            "answer.js",
+            "bytes.js",
+            "checkpoint.js",
+            "docs.js",
+            "element.js",
+            "json.js",
+            "ledger.js",
+            "proof.js",
+            "receipt.js",
+            "refused.js",
+            "request.js",
+            "session.js",
+            "tree.js");
 
     @TempDir
     private Path directory;
@@ -79,17 +91,22 @@ class DocsTest {
                         "/docs",
                         "/docs/answer.js",
                         "/docs/base.css",
+                        "/docs/bytes.js",
+                        "/docs/checkpoint.js",
                         "/docs/docs.css",
                         "/docs/docs.js",
                         "/docs/element.js",
                         "/docs/icon.svg",
+                        "/docs/json.js",
                         "/docs/ledger.css",
                         "/docs/ledger.js",
                         "/docs/proof.css",
                         "/docs/proof.js",
                         "/docs/receipt.js",
+                        "/docs/refused.js",
                         "/docs/request.js",
                         "/docs/session.js",
+                        "/docs/tree.js",
                         "/check",
                         "/ledger",
                         "/openapi.json"),

@@ -16,10 +16,20 @@ final class CheckPage {
 
     /** In an order in which each script uses only those before it. */
     private static final List<String> SCRIPTS = List.of(
-            "docs/element.js", "docs/receipt.js", "docs/bundle.js", "docs/saved.js", "docs/proof.js", "docs/check.js");
+            "docs/element.js",
+            "docs/refused.js",
+            "docs/bytes.js",
+            "docs/json.js",
+            "docs/tree.js",
+            "docs/checkpoint.js",
+            "docs/receipt.js",
+            "docs/bundle.js",
+            "docs/saved.js",
+            "docs/proof.js",
+            "docs/check.js");
 
     /** What connects modules. The parts of one script need no connection. */
-    private static final Pattern CONNECTIONS = Pattern.compile("(?m)^(import .*;\n|export )");
+    private static final Pattern CONNECTIONS = Pattern.compile("(?m)^(import [^;]*;\n|export )");
 
     private static final String HEAD = "<!-- head -->";
 

@@ -34,7 +34,11 @@ final class DocsResource {
         for (String name : List.of("base", "docs", "ledger", "proof")) {
             parts.put(name + ".css", WebFile.read("docs/" + name + ".css", CSS));
         }
-        for (String name : List.of("answer", "docs", "element", "ledger", "proof", "receipt", "request", "session")) {
+        for (String name : List.of("answer", "docs", "element", "ledger", "proof", "request", "session")) {
+            parts.put(name + ".js", WebFile.read("docs/" + name + ".js", SCRIPT));
+        }
+        // The verifier, which the build takes from clients/js.
+        for (String name : List.of("bytes", "checkpoint", "json", "receipt", "refused", "tree")) {
             parts.put(name + ".js", WebFile.read("docs/" + name + ".js", SCRIPT));
         }
         parts.put("icon.svg", WebFile.read("docs/icon.svg", "image/svg+xml"));

@@ -1,8 +1,10 @@
 // The page that checks a receipt.
 
 import { checkBundle, isBundle } from "./bundle.js";
+import { parseSigners } from "./checkpoint.js";
 import { proofOf, refusalOf, transactionOf } from "./proof.js";
-import { Unreadable, checkReceipt, parseSigners } from "./receipt.js";
+import { checkReceipt } from "./receipt.js";
+import { Unreadable } from "./refused.js";
 import { keysIn, savedJson, savedText } from "./saved.js";
 
 const part = (id) => document.getElementById(id);

@@ -1,7 +1,9 @@
 // Undoes what mail, editors and shells do to the text of a proof, by the rules of io.blockdb.proof.SavedText. The result goes to
 // the strict parser, and every hash and signature is checked afterwards.
 
-import { Refused, base64, parseEntry } from "./receipt.js";
+import { base64 } from "./bytes.js";
+import { parseEntry } from "./receipt.js";
+import { Refused } from "./refused.js";
 
 /**
  * A signature line in a JSON string. A code page may have changed its dash, which is not signed. Wrapping may have taken its

@@ -1,6 +1,10 @@
 // Checks the bundle of a transaction with only the public keys, as docs/LEDGER.md specifies. The entry point is checkBundle.
 
-import { StrictJson, base64, checkParsed, equal, hashesOf, hex, leafHash, must, parseEntry, reading, receiptOf, sha256 } from "./receipt.js";
+import { base64, equal, hex } from "./bytes.js";
+import { hashesOf, StrictJson } from "./json.js";
+import { checkParsed, parseEntry, receiptOf } from "./receipt.js";
+import { must, reading } from "./refused.js";
+import { leafHash, rangeRoot } from "./tree.js";
 
 const PARTS_MAX = 64;
 const PLAIN_COMMIT = '{"outcome":"committed"}';
@@ -29,6 +33,7 @@ export function isBundle(text) {
 /**
  * @param {unknown} fields
  * @param {string[]} names
+ * @returns {asserts fields is Map<string, unknown>}
  */
 function mustHave(fields, names) {
   must(
@@ -37,51 +42,28 @@ function mustHave(fields, names) {
   );
 }
 
-/** @param {string} text */
-function parseBundle(text) {
+/**
+ * Parses a bundle. It proves nothing.
+ *
+ * @param {string} text
+ */
+export function parseBundle(text) {
   const fields = new StrictJson(text).whole();
-  must(fields.get("bundle") === 1, "the bundle has a version that this page does not know");
+  must(fields.get("bundle") === 1, "the bundle has a version that this verifier does not know");
   mustHave(fields, ["bundle", "parts"]);
   const parts = fields.get("parts");
   must(Array.isArray(parts) && parts.length >= 1 && parts.length <= PARTS_MAX, `a bundle has 1 to ${PARTS_MAX} parts`);
   return parts.map((part) => {
     mustHave(part, ["outcome", "previous", "entries", "path"]);
-    must(part.get("outcome") instanceof Map && Array.isArray(part.get("entries")), "a part lacks its outcome or its entries");
+    const [outcome, entries] = [part.get("outcome"), part.get("entries")];
+    must(outcome instanceof Map && Array.isArray(entries), "a part lacks its outcome or its entries");
     return {
-      receipt: receiptOf(part.get("outcome")),
+      receipt: receiptOf(outcome),
       previous: part.get("previous") === null ? null : base64(part.get("previous"), "previous"),
-      entries: part.get("entries").map((entry) => base64(entry, "an entry")),
+      entries: entries.map((entry) => base64(entry, "an entry")),
       path: hashesOf(part, "path"),
     };
   });
-}
-
-/**
- * The root of a tree that has these leaves from an index on.
- *
- * @param {Uint8Array[]} leaves
- * @param {number} first the index of the first leaf
- * @param {number} size the number of all leaves
- * @param {Uint8Array[]} path the subtrees without any of these leaves, from left to right
- * @returns {Promise<Uint8Array>}
- */
-async function rangeRoot(leaves, first, size, path) {
-  let used = 0;
-  const root = async (/** @type {number} */ begin, /** @type {number} */ end) => {
-    if (end <= first || begin >= first + leaves.length) {
-      must(used < path.length, "a path is too short");
-      return path[used++];
-    }
-    if (end - begin === 1) {
-      return leaves[begin - first];
-    }
-    const middle = begin + 2 ** (31 - Math.clz32(end - begin - 1));
-    return sha256([1], await root(begin, middle), await root(middle, end));
-  };
-  must(first >= 0, "the entries do not fit into their block");
-  const found = size === 0 ? await sha256() : await root(0, size);
-  must(used === path.length, "a path is too long");
-  return found;
 }
 
 /**
@@ -97,9 +79,15 @@ async function checkPart({ receipt, previous, entries: data, path }, signers, th
   must(outcome.table === "_tx" && outcome.value !== null, "an outcome is not an entry of _tx with its value");
   const value = new TextDecoder("utf-8", { ignoreBOM: true }).decode(outcome.value);
   const entries = data.map(parseEntry);
-  must(entries.every((entry) => entry.joined), "an entry belongs to another batch than the outcome");
+  must(
+    entries.every((entry) => entry.joined),
+    "an entry belongs to another batch than the outcome",
+  );
   if (value === PLAIN_COMMIT && receipt.index > entries.length) {
-    must(previous !== null && !parseEntry(previous).joined, "previous is not the end of another batch, so entries may be missing");
+    must(
+      previous !== null && !parseEntry(previous).joined,
+      "previous is not the end of another batch, so entries may be missing",
+    );
   } else {
     must(previous === null, "previous must be null");
   }
@@ -108,7 +96,13 @@ async function checkPart({ receipt, previous, entries: data, path }, signers, th
   const root = await rangeRoot(range, receipt.index + 1 - range.length, outcome.header.entries, path);
   must(equal(root, outcome.header.entriesRoot), "the entries are not in the block");
   const digest = hex(await rangeRoot(leaves, 0, leaves.length, []));
-  return { outcome, value, entries, first: outcome.sequence - entries.length, written: `"entries":${entries.length},"digest":"${digest}"` };
+  return {
+    outcome,
+    value,
+    entries,
+    first: outcome.sequence - entries.length,
+    written: `"entries":${entries.length},"digest":"${digest}"`,
+  };
 }
 
 /**
@@ -126,7 +120,10 @@ export async function checkBundle(text, signers, threshold) {
   }
   const [home, ...others] = parts;
   const ledger = (/** @type {Part} */ part) => part.outcome.header.ledgerId;
-  must(others.every((part) => equal(part.outcome.key, home.outcome.key)), "a part belongs to another transaction");
+  must(
+    others.every((part) => equal(part.outcome.key, home.outcome.key)),
+    "a part belongs to another transaction",
+  );
   must(new Set(parts.map(ledger)).size === parts.length, "two parts belong to the same ledger");
   if (home.value === PLAIN_COMMIT) {
     must(others.length === 0 && !home.outcome.joined, "something follows the commit of a ledger without shards");

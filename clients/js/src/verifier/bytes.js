@@ -1,0 +1,89 @@
+// Bytes, their forms as text, and their hashes.
+
+import { must, Refused } from "./refused.js";
+
+/** The SHA-256 of no bytes, in hex. */
+export const EMPTY_HASH = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
+/**
+ * Decodes standard base64, of which each byte string has exactly one form.
+ *
+ * @param {unknown} text
+ * @param {string} what
+ * @returns {Uint8Array}
+ */
+export function base64(text, what) {
+  must(typeof text === "string", `${what} is not a string`);
+  let binary = "";
+  try {
+    binary = atob(text);
+  } catch {
+    throw new Refused(`${what} is not base64`);
+  }
+  must(btoa(binary) === text, `${what} is not canonical base64`);
+  const bytes = new Uint8Array(binary.length);
+  for (let i = 0; i < bytes.length; i++) {
+    bytes[i] = binary.charCodeAt(i);
+  }
+  return bytes;
+}
+
+/**
+ * @param {Uint8Array} bytes
+ * @param {string} what
+ */
+export function utf8(bytes, what) {
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    throw new Refused(`${what} is not UTF-8`);
+  }
+}
+
+/**
+ * @param {string} text
+ * @param {string} what
+ */
+export function mustBePlain(text, what) {
+  must(!/[\u0000-\u001f\u007f-\u009f]/.test(text), `${what} has a control character`);
+}
+
+/** @param {Uint8Array} bytes */
+export function hex(bytes) {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/**
+ * @param {Uint8Array} one
+ * @param {Uint8Array} other
+ */
+export function equal(one, other) {
+  return one.length === other.length && one.every((byte, i) => byte === other[i]);
+}
+
+/**
+ * @param {ArrayLike<number>[]} parts
+ * @returns {Promise<Uint8Array>}
+ */
+export async function sha256(...parts) {
+  const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return new Uint8Array(await crypto.subtle.digest("SHA-256", whole));
+}
+
+/**
+ * A big-endian number of 2, 4 or 8 bytes.
+ *
+ * @param {Uint8Array} bytes
+ * @param {number} at
+ * @param {number} length
+ */
+export function numberAt(bytes, at, length) {
+  const number = BigInt("0x" + hex(bytes.subarray(at, at + length)));
+  must(number <= BigInt(Number.MAX_SAFE_INTEGER), "a number is out of range");
+  return Number(number);
+}

@@ -1,0 +1,202 @@
+// Verifier keys, signed checkpoints, and the proof that connects two checkpoints.
+
+import { base64, EMPTY_HASH, equal, hex, mustBePlain, sha256 } from "./bytes.js";
+import { hashesOf, numberOf, StrictJson } from "./json.js";
+import { must, Unreadable } from "./refused.js";
+import { growsInto } from "./tree.js";
+
+/**
+ * @typedef {{name: string, id: string, bytes: Uint8Array}} Key
+ * @typedef {ReturnType<typeof parseCheckpoint>} Checkpoint
+ */
+
+const SIGNATURES_MAX = 64;
+const FIELD_PRIME = 2n ** 255n - 19n;
+/** The y coordinates of the points whose order divides 8. Anybody can make signatures that such a key seems to confirm. */
+const SMALL_ORDER = [
+  0n,
+  1n,
+  FIELD_PRIME - 1n,
+  0x7a03ac9277fdc74ec6cc392cfa53202a0f67100d760b3cba4fd84d3d706a17c7n,
+  0x05fc536d880238b13933c6d305acdfd5f098eff289f4c345b027b2c28f95e826n,
+];
+
+/**
+ * A verifier key: name+key_id+base64.
+ *
+ * @param {string} text
+ * @returns {Promise<Key>}
+ */
+export async function parseKey(text) {
+  const parts = /^([!-*,-~]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)$/.exec(text);
+  must(parts, `this is not a verifier key, which has the form name+key_id+base64: ${text.slice(0, 100)}`);
+  const [, name, id, encoded] = parts;
+  mustBeOrigin(name, "the name of a verifier key");
+  const typed = base64(encoded, "a verifier key");
+  must(typed.length === 33 && typed[0] === 1, "a verifier key is not an Ed25519 key of 32 bytes");
+  const digest = await sha256(new TextEncoder().encode(name + "\n"), typed);
+  must(hex(digest).startsWith(id), "a verifier key was changed: its id does not match");
+  const y = BigInt("0x" + hex(typed.slice(1).reverse())) & (2n ** 255n - 1n);
+  must(y < FIELD_PRIME && !SMALL_ORDER.includes(y), "a verifier key is not a safe Ed25519 key");
+  return { name, id, bytes: typed.slice(1) };
+}
+
+/**
+ * @param {string} text
+ * @param {string} what
+ */
+function mustBeOrigin(text, what) {
+  must(/^[!-*,-~]+\/[0-9a-f]{32}$/.test(text), `${what} does not have the form name/ledger id`);
+}
+
+/**
+ * Parses the verifier keys of some signers: a list of texts for each. A signer may have keys of several ledgers.
+ *
+ * @param {string[][]} lists
+ * @returns {Promise<Key[][]>}
+ */
+export async function parseSigners(lists) {
+  const signers = await Promise.all(lists.map((keys) => Promise.all(keys.map(parseKey))));
+  const all = signers.flat();
+  must(signers.length > 0 && signers.every((keys) => keys.length > 0), "there is no verifier key");
+  must(new Set(all.map((key) => key.name + key.id)).size === all.length, "a verifier key occurs twice");
+  return signers;
+}
+
+/**
+ * @param {Key} key
+ * @param {string} text
+ * @param {Uint8Array} signature
+ */
+async function isSigned(key, text, signature) {
+  try {
+    const imported = await crypto.subtle.importKey("raw", key.bytes.slice(), { name: "Ed25519" }, false, ["verify"]);
+    return await crypto.subtle.verify({ name: "Ed25519" }, imported, signature.slice(), new TextEncoder().encode(text));
+  } catch (problem) {
+    if (problem instanceof Error && problem.name === "NotSupportedError") {
+      throw problem;
+    }
+    return false;
+  }
+}
+
+/** @param {string} line */
+function parseSignature(line) {
+  const parts = /^\u2014 ([^\s+]+) ([^ ]+)$/.exec(line);
+  must(parts, "a signature line does not have the form '\u2014 name base64'");
+  const bytes = base64(parts[2], "a signature line");
+  must(bytes.length >= 5, "a signature line has fewer than 5 bytes");
+  return { name: parts[1], id: hex(bytes.subarray(0, 4)), bytes: bytes.subarray(4) };
+}
+
+/**
+ * Parses a signed note. It checks no signature.
+ *
+ * @param {string} note
+ */
+export function parseCheckpoint(note) {
+  mustBePlain(note.replaceAll("\n", ""), "the checkpoint");
+  const blank = note.lastIndexOf("\n\n");
+  must(blank > 0, "the checkpoint has no blank line before its signatures");
+  const text = note.slice(0, blank + 1);
+  must(!text.startsWith("\n") && !text.includes("\n\n"), "the checkpoint has an empty line within its text");
+  const [origin, size, root] = text.split("\n");
+  mustBeOrigin(origin, "the first line of the checkpoint");
+  must(
+    /^(0|[1-9][0-9]{0,15})$/.test(size) && Number.isSafeInteger(Number(size)),
+    "the size in the checkpoint is not a number",
+  );
+  const rootBytes = base64(root, "the root in the checkpoint");
+  must(rootBytes.length === 32, "the root in the checkpoint does not have 32 bytes");
+  must(size !== "0" || hex(rootBytes) === EMPTY_HASH, "the root of an empty ledger is wrong");
+  const lines = note.slice(blank + 2).split("\n");
+  must(lines.pop() === "" && lines.length > 0, "the checkpoint does not end with a signature and a line feed");
+  must(lines.length <= SIGNATURES_MAX, `the checkpoint has more than ${SIGNATURES_MAX} signatures`);
+  return { note, text, origin, size: Number(size), root: rootBytes, signatures: lines.map(parseSignature) };
+}
+
+/**
+ * Checks every signature of a known key, and that enough signers of the ledger have signed. Returns how many.
+ *
+ * @param {Checkpoint} checkpoint
+ * @param {Key[][]} everyone
+ * @param {number} threshold
+ */
+export async function checkSignatures(checkpoint, everyone, threshold) {
+  const signers = everyone
+    .map((keys) => keys.filter((key) => key.name === checkpoint.origin))
+    .filter((keys) => keys.length > 0);
+  must(signers.length > 0, `the proof belongs to ledger ${checkpoint.origin}, and none of the keys does`);
+  if (!Number.isInteger(threshold) || threshold < 1 || threshold > signers.length) {
+    throw new Unreadable(`the number of signers who must have signed has to be 1 to ${signers.length}`);
+  }
+  let signed = 0;
+  for (const keys of signers) {
+    let counts = 0;
+    for (const key of keys) {
+      for (const signature of checkpoint.signatures.filter((one) => one.name === key.name && one.id === key.id)) {
+        must(await isSigned(key, checkpoint.text, signature.bytes), `the signature of key ${key.id} is wrong`);
+        counts = 1;
+      }
+    }
+    signed += counts;
+  }
+  must(signed >= threshold, `${signed} of your signers have signed this proof, but ${threshold} must have`);
+  return signed;
+}
+
+/**
+ * The id of the ledger that a key name or an origin names.
+ *
+ * @param {string} origin
+ */
+export const ledgerOf = (origin) => origin.slice(-32);
+
+/**
+ * The keys that have signed two histories of the same size. Other signatures do not matter, not even wrong ones.
+ *
+ * @param {Checkpoint} one
+ * @param {Checkpoint} other
+ * @param {Key[]} keys
+ */
+export async function convictedKeys(one, other, keys) {
+  if (one.origin !== other.origin || one.size !== other.size || equal(one.root, other.root)) {
+    return [];
+  }
+  /** @type {(key: Key, checkpoint: Checkpoint) => Promise<boolean>} */
+  const hasSigned = async (key, { text, signatures }) => {
+    const own = signatures.filter(({ name, id }) => name === key.name && id === key.id);
+    return (await Promise.all(own.map(({ bytes }) => isSigned(key, text, bytes)))).includes(true);
+  };
+  const convicted = [];
+  for (const key of keys) {
+    if (key.name === one.origin && (await hasSigned(key, one)) && (await hasSigned(key, other))) {
+      convicted.push(key);
+    }
+  }
+  return convicted;
+}
+
+/**
+ * Parses the JSON of a consistency proof.
+ *
+ * @param {string} text
+ */
+export function parseGrowth(text) {
+  const fields = new StrictJson(text).whole();
+  must(fields.size === (typeof fields.get("checkpoint") === "string" ? 4 : 3), "a consistency proof has other fields");
+  return { from: numberOf(fields, "old_size"), to: numberOf(fields, "new_size"), path: hashesOf(fields, "proof") };
+}
+
+/**
+ * Checks that the ledger of one checkpoint is the beginning of that of another. It checks no signature.
+ *
+ * @param {Checkpoint} older
+ * @param {Checkpoint} newer
+ * @param {ReturnType<typeof parseGrowth>} growth
+ */
+export async function checkGrowth(older, newer, { from, to, path }) {
+  must(older.origin === newer.origin, "the checkpoints belong to two ledgers");
+  must(from === older.size && to === newer.size, `the proof is from ${from} to ${to} blocks`);
+  must(await growsInto(older, newer, path), "the proof does not lead from the older root to the newer one");
+}

@@ -1,0 +1,151 @@
+// The JSON of proofs.
+
+import { base64 } from "./bytes.js";
+import { must } from "./refused.js";
+
+/** The deepest lists of a proof are the paths of a receipt in a part of a bundle. */
+const DEPTH_MAX = 5;
+
+/** Parses a JSON object strictly: JSON.parse accepts doubled fields, other forms of numbers, and lone surrogates. */
+export class StrictJson {
+  /** @param {string} text */
+  constructor(text) {
+    this.text = text;
+    this.at = 0;
+  }
+
+  /**
+   * Consumes what a sticky expression matches here, after white space; null if it does not match.
+   *
+   * @param {RegExp} expression
+   */
+  take(expression) {
+    let taken = "";
+    for (const one of [/[ \t\r\n]*/y, expression]) {
+      one.lastIndex = this.at;
+      const match = one.exec(this.text);
+      if (!match) {
+        return null;
+      }
+      this.at = one.lastIndex;
+      taken = match[0];
+    }
+    return taken;
+  }
+
+  /**
+   * @param {RegExp} expression
+   * @param {string} what
+   */
+  need(expression, what) {
+    const taken = this.take(expression);
+    must(taken !== null, `it is not the JSON of a receipt: expected ${what} at character ${this.at + 1}`);
+    return taken;
+  }
+
+  /** @returns {string} */
+  string() {
+    this.need(/"/y, "a string");
+    const from = this.at - 1;
+    for (;;) {
+      for (const part of [/[^"\\\u0000-\u001f]*/y, /["\\]/y]) {
+        part.lastIndex = this.at;
+        must(part.test(this.text), `a string breaks off, or has a control character, at character ${this.at + 1}`);
+        this.at = part.lastIndex;
+      }
+      if (this.text[this.at - 1] === '"') {
+        break;
+      }
+      const escaped = /["\\/bfnrt]|u[0-9a-fA-F]{4}/y;
+      escaped.lastIndex = this.at;
+      must(escaped.test(this.text), `a string has an unknown escape at character ${this.at}`);
+      this.at = escaped.lastIndex;
+    }
+    const string = JSON.parse(this.text.slice(from, this.at));
+    must(!/\p{Surrogate}/u.test(string), "a string has a lone surrogate");
+    return string;
+  }
+
+  /**
+   * @param {number} depth
+   * @returns {unknown[]}
+   */
+  list(depth) {
+    this.need(/\[/y, "a list");
+    const items = [];
+    if (this.take(/\]/y) === null) {
+      do {
+        items.push(this.value(depth));
+      } while (this.need(/[,\]]/y, "a comma or ]") === ",");
+    }
+    return items;
+  }
+
+  /**
+   * @param {number} depth
+   * @returns {unknown}
+   */
+  value(depth) {
+    must(depth <= DEPTH_MAX, "it is not the JSON of a receipt: it is nested too deeply");
+    if (this.take(/null(?![a-z])/y) !== null) {
+      return null;
+    }
+    const number = this.take(/(?:0|[1-9][0-9]{0,15})(?![0-9.eE])/y);
+    if (number !== null) {
+      return Number(number);
+    }
+    if (this.take(/(?=\{)/y) !== null) {
+      return this.object(depth + 1);
+    }
+    return this.take(/(?=\[)/y) === null ? this.string() : this.list(depth + 1);
+  }
+
+  /**
+   * @param {number} depth
+   * @returns {Map<string, unknown>}
+   */
+  object(depth) {
+    const fields = new Map();
+    this.need(/\{/y, "{");
+    do {
+      const name = this.string();
+      must(!fields.has(name), `the field ${name} occurs twice`);
+      this.need(/:/y, "a colon");
+      fields.set(name, this.value(depth));
+    } while (this.need(/[,}]/y, "a comma or }") === ",");
+    return fields;
+  }
+
+  /** @returns {Map<string, unknown>} the object that is the whole text */
+  whole() {
+    const fields = this.object(1);
+    this.need(/$/y, "the end");
+    return fields;
+  }
+}
+
+/**
+ * @param {Map<string, unknown>} fields
+ * @param {string} name a field with a list of hashes
+ * @returns {Uint8Array[]}
+ */
+export function hashesOf(fields, name) {
+  const list = fields.get(name);
+  must(Array.isArray(list), `${name} is not a list`);
+  const hashes = list.map((hash) => base64(hash, name));
+  must(
+    hashes.every((hash) => hash.length === 32),
+    `${name} has a hash that does not have 32 bytes`,
+  );
+  return hashes;
+}
+
+/**
+ * @param {Map<string, unknown>} fields
+ * @param {string} name a field with a number
+ */
+export function numberOf(fields, name) {
+  const number = fields.get(name);
+  must(typeof number === "number" && number <= Number.MAX_SAFE_INTEGER, `${name} is not a number`);
+  return number;
+}

@@ -1,0 +1,136 @@
+import { type Bytes, toKey } from "./codec.js";
+import type { Change, Entry } from "./entry.js";
+import { type CallOptions, Http, type HttpOptions } from "./http.js";
+import {
+  type FindOptions,
+  type GetOptions,
+  type Group,
+  type GroupOptions,
+  type ListOptions,
+  Reads,
+  type ScanOptions,
+} from "./reads.js";
+import { type Transaction, type TransactOptions, transact } from "./transaction.js";
+import { type Bundle, type Checkpoint, Trust, type TrustOptions } from "./trust.js";
+import { type WatchOptions, watch } from "./watch.js";
+import {
+  type Commit,
+  type Condition,
+  type Operation,
+  type PutOptions,
+  type Table,
+  type WriteOptions,
+  Writes,
+} from "./writes.js";
+
+export interface Options extends HttpOptions, TrustOptions {}
+
+/**
+ * A client of a BlockDB server, or of several that serve the same database. One is enough for a program, and its calls may
+ * overlap. It retries without writing twice.
+ *
+ * With `keys`, each entry that it returns is proved by its receipt. No receipt proves that a key is absent, that a revision is
+ * the newest one, or that a list is complete.
+ */
+export class BlockDb {
+  readonly #http: Http;
+  readonly #reads: Reads;
+  readonly #writes: Writes;
+
+  /** @param address such as "http://localhost:8080" */
+  constructor(address: string | readonly string[], options: Options = {}) {
+    this.#http = new Http([address].flat(), options);
+    // Keys that are undefined by mistake must not switch the verification off.
+    const trust =
+      "keys" in options || options.threshold || options.checkpoints ? new Trust(this.#http, options) : undefined;
+    this.#reads = new Reads(this.#http, trust);
+    this.#writes = new Writes(this.#http, trust);
+  }
+
+  /** Resolves when the value is on disk. In a write-once table, the same value again gives the first commit. */
+  put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<Commit> {
+    return this.batch([{ ...options, type: "put", key, value }], options);
+  }
+
+  /** Deletes a key of a versioned table. Its history stays. The server refuses if the key is absent. */
+  delete(key: Bytes, options: WriteOptions & Pick<Condition, "ifSequence"> = {}): Promise<Commit> {
+    return this.batch([{ ...options, type: "delete", key }], options);
+  }
+
+  /** Writes all operations, or none if one of them is refused. */
+  batch(operations: readonly Operation[], options: WriteOptions = {}): Promise<Commit> {
+    return this.#writes.batch(operations, options);
+  }
+
+  /**
+   * Runs a function in a transaction, commits it, and returns the function's result. If the function throws, nothing is
+   * written. After a conflict or a lost connection it runs again, so it must not do anything that cannot be repeated.
+   */
+  transact<T>(work: (transaction: Transaction) => T | Promise<T>, options: TransactOptions = {}): Promise<T> {
+    return transact({ http: this.#http, reads: this.#reads, writes: this.#writes }, work, options);
+  }
+
+  /** Creates a table. Creating it again with the same properties has no effect. */
+  createTable(name: string, options: Pick<Table, "policy"> & { erasable?: boolean } & CallOptions): Promise<Table> {
+    return this.#writes.createTable(
+      { name, policy: options.policy, erasable: options.erasable ?? false },
+      options.signal,
+    );
+  }
+
+  /** The tables, as the server lists them. */
+  tables(options: CallOptions = {}): Promise<Table[]> {
+    return this.#writes.tables(options.signal);
+  }
+
+  /** The newest value of a key; undefined if it was never written, was deleted, or has expired. */
+  get(key: Bytes, options: GetOptions = {}): Promise<Entry | undefined> {
+    return this.#reads.get(key, options);
+  }
+
+  /** The entries of a table in the order of their keys. Pages are fetched as they are needed, and show one moment. */
+  scan(options: ScanOptions = {}): AsyncGenerator<Entry, void> {
+    return this.#reads.scan(options);
+  }
+
+  /** The entries whose JSON values meet a condition, as the server judges it. Pages are fetched as in `scan`. */
+  find(options: FindOptions): AsyncGenerator<Entry, void> {
+    return this.#reads.find(options);
+  }
+
+  /** Counts and exact sums of the entries that a search finds. They have no proof: with keys, pass `verify: false`. */
+  groups(options: GroupOptions): AsyncGenerator<Group, void> {
+    return this.#reads.groups(options);
+  }
+
+  /** All revisions of a key with its deletions, the oldest first. Pages are fetched as in `scan`. */
+  history(key: Bytes, options: ListOptions = {}): AsyncGenerator<Entry, void> {
+    return this.#reads.history(key, options);
+  }
+
+  /**
+   * Follows new entries, each once and in the order of its ledger, also across lost connections. Resolves when it is
+   * connected. To end it, leave the loop, call `return`, or abort the signal.
+   */
+  watch(options: WatchOptions = {}): Promise<AsyncGenerator<Change, void>> {
+    return watch(this.#http, this.#reads, options);
+  }
+
+  /** The proved entry of a key with this sequence, or its newest one. It may be a deletion, or have expired. Needs keys. */
+  async receipt(
+    key: Bytes,
+    options: { table?: string; sequence?: number } & CallOptions = {},
+  ): Promise<Entry | undefined> {
+    return this.#reads.trust().entry(options.table ?? "default", toKey(key), options.sequence, options.signal);
+  }
+
+  /** The proof that all of a transaction has happened, after checking it. Needs keys. */
+  async bundle(transactionId: string, options: CallOptions = {}): Promise<Bundle> {
+    return this.#reads.trust().bundle(transactionId, options.signal);
+  }
+
+  /** The newest checkpoint of each ledger, after checking that it continues the remembered one. Needs keys. */
+  async checkpoints(options: CallOptions = {}): Promise<Checkpoint[]> {
+    return this.#reads.trust().checkpoints(options.signal);
+  }
+}

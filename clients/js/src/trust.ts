@@ -1,0 +1,414 @@
+import { Entry } from "./entry.js";
+import {
+  absentIf,
+  LedgerConflictError,
+  MalformedAnswerError,
+  messageOf,
+  RefusedError,
+  StaleCheckpointError,
+  UnprovedError,
+} from "./errors.js";
+import { type Call, type Http, keyRoute } from "./http.js";
+import { checkBundle, parseBundle } from "./verifier/bundle.js";
+import { equal } from "./verifier/bytes.js";
+import {
+  checkGrowth,
+  checkSignatures,
+  convictedKeys,
+  type Key,
+  ledgerOf,
+  type Checkpoint as Note,
+  parseCheckpoint,
+  parseGrowth,
+  parseSigners,
+} from "./verifier/checkpoint.js";
+import { LAYOUT_KEY, LAYOUT_TABLE, parseLayout, shardOf } from "./verifier/layout.js";
+import { checkParsed, parseReceipt, type Receipt } from "./verifier/receipt.js";
+import { Refused } from "./verifier/refused.js";
+import { keysIn } from "./verifier/saved.js";
+
+/** Keeps the newest trusted checkpoint of each ledger, as the text of its signed note. */
+export interface CheckpointStore {
+  load(ledgerId: string): Promise<string | undefined>;
+  /** In one step: stores `next` if the store still has `expected`, and says whether it had. */
+  replace(ledgerId: string, expected: string | undefined, next: string): Promise<boolean>;
+}
+
+export interface TrustOptions {
+  /**
+   * The ledger's public keys, as `blockdb-cli key` prints them. With them, every read is verified. In a text, each line is a
+   * signer, or each paragraph if it has empty lines. In an array, each element is a signer.
+   */
+  keys?: string | readonly string[];
+  /** How many signers must have signed, in each ledger. Default: 1. */
+  threshold?: number;
+  /** Where the newest checkpoints are kept. Default: in memory, so that each run accepts the first one that it sees. */
+  checkpoints?: CheckpointStore;
+}
+
+/** A signed state of a ledger. */
+export interface Checkpoint {
+  ledgerId: string;
+  /** The number of blocks. */
+  size: number;
+  note: string;
+}
+
+/** The proof that a transaction has written exactly these entries. It has no values. */
+export interface Bundle {
+  /** Anybody can check this text with the public keys. */
+  json: string;
+  writes: { table: string; key: Uint8Array; deleted: boolean; ledgerId: string; sequence: number }[];
+}
+
+/** The ledgers of a database in the order of the shards, and who may sign for them. */
+interface Ledgers {
+  ids: string[];
+  signers: Key[][];
+}
+
+interface Served {
+  text: string;
+  receipt: Receipt;
+}
+
+/** The signatures of a checkpoint do not suffice. Other members of a cluster may add theirs. */
+class Unsigned extends UnprovedError {}
+
+function inMemory(): CheckpointStore {
+  const notes = new Map<string, string>();
+  return {
+    load: async (ledger) => notes.get(ledger),
+    replace: async (ledger, expected, next) => notes.get(ledger) === expected && Boolean(notes.set(ledger, next)),
+  };
+}
+
+/** Whether a refusal says that the ledger lacks something, and not only that the server cannot or may not answer. */
+function isDenial(error: unknown): boolean {
+  return error instanceof RefusedError && error.status < 500 && ![401, 403, 408, 429].includes(error.status);
+}
+
+/** Turns a refusal of the verifier into the client's error. */
+function proving<T>(check: Promise<T>, evidence: string): Promise<T> {
+  return check.catch((error) => {
+    throw error instanceof Refused
+      ? new UnprovedError(`the proof is not valid: ${error.message}`, evidence, error)
+      : error;
+  });
+}
+
+async function cosignedIfNeeded<T>(prove: (cosigned: boolean) => Promise<T>): Promise<T> {
+  return prove(false).catch((error) => (error instanceof Unsigned ? prove(true) : Promise.reject(error)));
+}
+
+/** What the client trusts: its keys, the layout of the shards, and the newest checkpoint of each ledger. */
+export class Trust {
+  readonly #http: Http;
+  readonly #keys: string[][];
+  readonly #threshold: number;
+  readonly #store: CheckpointStore;
+  #given?: Promise<Ledgers>;
+  #learned?: Ledgers;
+  #related: string[] = [];
+
+  constructor(http: Http, { keys = [], threshold = 1, checkpoints = inMemory() }: TrustOptions) {
+    this.#http = http;
+    this.#keys = typeof keys === "string" ? keysIn(keys) : keys.map((signer) => keysIn(signer).flat());
+    this.#threshold = threshold;
+    this.#store = checkpoints;
+    if (this.#keys.length === 0) {
+      throw new TypeError("the option keys is empty or missing: give it the text that blockdb-cli key prints");
+    }
+    if (!globalThis.crypto?.subtle) {
+      throw new TypeError(
+        "nothing can be verified here: browsers offer WebCrypto only to pages from HTTPS or localhost",
+      );
+    }
+  }
+
+  /** The keys that the user has given, and their ledgers. */
+  given(): Promise<Ledgers> {
+    this.#given ??= this.#parseKeys();
+    return this.#given;
+  }
+
+  async #parseKeys(): Promise<Ledgers> {
+    const signers = await parseSigners(this.#keys).catch((error) => {
+      throw new TypeError(`the option keys is wrong: ${messageOf(error)}`);
+    });
+    const ids = [...new Set(signers.flat().map((key) => ledgerOf(key.name)))];
+    const most = Math.min(
+      ...ids.map((id) => signers.filter((keys) => keys.some((key) => ledgerOf(key.name) === id)).length),
+    );
+    if (!Number.isInteger(this.#threshold) || this.#threshold < 1 || this.#threshold > most) {
+      throw new TypeError(`threshold must be from 1 to the number of signers, ${most}, but is ${this.#threshold}`);
+    }
+    return { ids, signers };
+  }
+
+  // ---- Which ledgers there are
+
+  /** Fails if an answer without a proof comes from another database. This finds mistakes, not lies. */
+  async checkRelated(ledger: string | undefined, signal?: AbortSignal): Promise<void> {
+    const { ids } = await this.given();
+    if (ledger !== undefined && !ids.includes(ledger) && !this.#related.includes(ledger)) {
+      this.#related = (await this.#layout(false, signal))?.ids ?? [];
+      if (!this.#related.includes(ledger)) {
+        throw new UnprovedError(`the server's ledger is ${ledger}, the keys are for ${ids}: it is another database`);
+      }
+    }
+  }
+
+  /** The layout as the server shows it, not yet proved; undefined if it says that there are no shards. */
+  async #layout(cosigned: boolean, signal?: AbortSignal) {
+    const call = { ...keyRoute("receipt", LAYOUT_TABLE, LAYOUT_KEY, { cosigned }), signal };
+    const served = await this.#fetch(call).catch(absentIf("NotFound", "Forbidden"));
+    const firstKeys = served ? await proving(parseLayout(served.receipt), served.text) : [];
+    const ids = firstKeys.map((key) => ledgerOf(key.name));
+    const given = (await this.given()).ids;
+    if (served ? !given.every((id) => ids.includes(id)) : given.length > 1) {
+      const found = served ? `the server's ledgers are ${ids}` : "the server has no shards";
+      throw new UnprovedError(`${found}, the keys are for ${given}: it is another database`, served?.text);
+    }
+    return served && { served, firstKeys, ids };
+  }
+
+  /** The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards. */
+  async #ledgers(signal?: AbortSignal): Promise<Ledgers> {
+    const given = await this.given();
+    this.#learned ??= await cosignedIfNeeded(async (cosigned) => {
+      const layout = await this.#layout(cosigned, signal);
+      if (!layout) {
+        return given;
+      }
+      await this.#check(layout.served, layout.ids[0], given.signers, undefined, signal);
+      // For a shard without a given key, its first key counts. One key cannot reach a higher threshold.
+      const more = layout.firstKeys.filter((key) => this.#threshold === 1 && !given.ids.includes(ledgerOf(key.name)));
+      return { ids: layout.ids, signers: [...given.signers, ...more.map((key) => [key])] };
+    });
+    return this.#learned;
+  }
+
+  // ---- Receipts and bundles
+
+  #fetch(call: Call): Promise<Served> {
+    return this.#http.send(call, (text) => ({ text, receipt: parseReceipt(text) }));
+  }
+
+  /** Proves the entry of a key with this sequence, or its newest one. Undefined if the server says that there is none. */
+  async entry(table: string, key: Uint8Array, sequence?: number, signal?: AbortSignal): Promise<Entry | undefined> {
+    const { ids, signers } = await this.#ledgers(signal);
+    const ledger = ids[table.startsWith("_") ? 0 : await shardOf(table, key, ids.length)];
+    const prove = async (cosigned: boolean) => {
+      const before = await this.#remembered(ledger);
+      const call = { ...keyRoute("receipt", table, key, { sequence, cosigned }), signal };
+      const served = await this.#fetch(call).catch(absentIf("NotFound"));
+      if (!served) {
+        // A server that was rewound has lost keys. That does not pass for absence, unless it also lies about its checkpoint.
+        await this.#newest(ledger, signers, signal);
+        return undefined;
+      }
+      const { receipt, text } = served;
+      if (receipt.table !== table || !equal(receipt.key, key) || (sequence ?? receipt.sequence) !== receipt.sequence) {
+        throw new UnprovedError("the receipt is for another entry than the one that was asked for", text);
+      }
+      return this.#check(served, ledger, signers, before, signal);
+    };
+    try {
+      return await cosignedIfNeeded(prove);
+    } catch (error) {
+      if (!(error instanceof StaleCheckpointError)) {
+        throw error;
+      }
+      // Asking for a checkpoint this new makes a lagging member catch up, or answer that it cannot.
+      await this.#newest(ledger, signers, signal);
+      return cosignedIfNeeded(prove);
+    }
+  }
+
+  /** Proves an entry that came without a proof. All of the result is from the receipt. */
+  async confirm(claimed: Entry, signal?: AbortSignal): Promise<Entry> {
+    const proved = await this.entry(claimed.table, claimed.key, claimed.sequence, signal);
+    if (
+      proved?.deleted !== claimed.deleted ||
+      (claimed.value && !(proved.value && equal(proved.value, claimed.value)))
+    ) {
+      throw new UnprovedError(
+        `no receipt confirms what the server has sent as entry ${claimed.sequence}`,
+        proved?.proof?.receipt,
+      );
+    }
+    return proved;
+  }
+
+  async #check({ receipt, text }: Served, ledgerId: string, signers: Key[][], before?: Note, signal?: AbortSignal) {
+    await this.#checkSigned(receipt.checkpoint, ledgerId, signers, text);
+    const proved = await proving(checkParsed(receipt, signers, this.#threshold), text);
+    await this.#advance(receipt.checkpoint, signers, before, signal);
+    const { table, key, value, deleted, sequence, author, header } = proved;
+    const place = { ledgerId, sequence, height: header.height, timestamp: header.timestamp };
+    const proof = { receipt: text, signers: proved.signed };
+    return new Entry({
+      table,
+      key: key.slice(),
+      value,
+      deleted,
+      author,
+      expiresAt: proved.expiresAt || undefined,
+      ...place,
+      proof,
+    });
+  }
+
+  async bundle(transaction: string, signal?: AbortSignal): Promise<Bundle> {
+    const { ids, signers } = await this.#ledgers(signal);
+    return cosignedIfNeeded(async (cosigned) => {
+      const call = { path: `tx/${encodeURIComponent(transaction)}/receipt`, query: { cosigned }, signal };
+      const [json, parsed] = await this.#http.send(call, (text) => [text, parseBundle(text)] as const);
+      for (const { receipt } of parsed) {
+        await this.#checkSigned(receipt.checkpoint, ledgerOf(receipt.checkpoint.origin), signers, json);
+      }
+      const parts = await proving(checkBundle(json, signers, this.#threshold), json);
+      if (!equal(parts[0].outcome.key, new TextEncoder().encode(transaction))) {
+        throw new UnprovedError("the bundle is for another transaction than the one that was asked for", json);
+      }
+      const writes: Bundle["writes"] = [];
+      for (const { outcome, entries, first } of parts) {
+        const { ledgerId } = outcome.header;
+        for (const [i, { table, key, deleted }] of entries.entries()) {
+          if (!table.startsWith("_") && ids[await shardOf(table, key, ids.length)] !== ledgerId) {
+            throw new UnprovedError(
+              `a key of table ${table} is in ledger ${ledgerId}, and belongs to another shard`,
+              json,
+            );
+          }
+          writes.push({ table, key, deleted, ledgerId, sequence: first + i });
+        }
+        // A commit is final, so an older checkpoint of the same history will do.
+        await this.#advance(outcome.checkpoint, signers, undefined, signal);
+      }
+      return { json, writes };
+    });
+  }
+
+  // ---- Checkpoints
+
+  async checkpoints(signal?: AbortSignal): Promise<Checkpoint[]> {
+    const { ids, signers } = await this.#ledgers(signal);
+    return Promise.all(ids.map((ledger) => this.#newest(ledger, signers, signal)));
+  }
+
+  #newest(ledger: string, signers: Key[][], signal?: AbortSignal): Promise<Checkpoint> {
+    return cosignedIfNeeded(async (cosigned) => {
+      const before = await this.#remembered(ledger);
+      const headers = { Accept: "text/plain, application/problem+json" };
+      const ask = (at_least?: number) =>
+        this.#http.send(
+          { path: "ledger/checkpoint", query: { ledger: this.#named(ledger), at_least, cosigned }, headers, signal },
+          parseCheckpoint,
+        );
+      // If the server has no checkpoint as new as the remembered one, its newest one is the evidence for that.
+      const received = await ask(before?.size).catch((error) =>
+        before && isDenial(error) ? ask() : Promise.reject(error),
+      );
+      await this.#checkSigned(received, ledger, signers, received.note);
+      await this.#advance(received, signers, before, signal);
+      return { ledgerId: ledger, size: received.size, note: received.note };
+    });
+  }
+
+  /** A request names no ledger for shard 0, so that another database answers with evidence instead of a refusal. */
+  #named(ledger: string): string | undefined {
+    return this.#learned && ledger !== this.#learned.ids[0] ? ledger : undefined;
+  }
+
+  async #remembered(ledger: string): Promise<Note | undefined> {
+    const note = await this.#store.load(ledger);
+    try {
+      return note === undefined ? undefined : parseCheckpoint(note);
+    } catch (cause) {
+      const advice = "restore a copy, or delete it to accept the next checkpoint without a comparison";
+      throw new Error(`the stored checkpoint of ledger ${ledger} is damaged: ${messageOf(cause)}; ${advice}`, {
+        cause,
+      });
+    }
+  }
+
+  async #checkSigned(received: Note, ledger: string, signers: Key[][], evidence: string): Promise<void> {
+    if (ledgerOf(received.origin) !== ledger) {
+      throw new UnprovedError(`the proof must come from ledger ${ledger}, but is from ${received.origin}`, evidence);
+    }
+    try {
+      await checkSignatures(received, signers, this.#threshold);
+    } catch (error) {
+      if (!(error instanceof Refused)) {
+        throw error;
+      }
+      // A note with too few signatures, or with a wrong one, may still convict a key.
+      const remembered = await this.#remembered(ledger);
+      if (remembered && (await convictedKeys(remembered, received, signers.flat())).length > 0) {
+        throw await twoRoots(remembered, received, signers);
+      }
+      const advice = "if the ledger's key was rotated, give the client the old and the new key";
+      throw new Unsigned(`the checkpoint is not valid: ${error.message}; ${advice}`, evidence, error);
+    }
+  }
+
+  /**
+   * Remembers a signed checkpoint if it continues the remembered one. An older one passes only if another call has brought the
+   * newer one meanwhile. `before` is the one that was remembered when this call asked.
+   */
+  async #advance(received: Note, signers: Key[][], before?: Note, signal?: AbortSignal): Promise<void> {
+    const ledger = ledgerOf(received.origin);
+    for (;;) {
+      const remembered = await this.#remembered(ledger);
+      if (remembered) {
+        if (remembered.size !== received.size) {
+          await this.#connect(remembered, received, signal);
+        } else if (!equal(remembered.root, received.root)) {
+          throw await twoRoots(remembered, received, signers);
+        }
+        if (before && before.size > received.size) {
+          throw new StaleCheckpointError(before, received);
+        }
+        if (remembered.size >= received.size) {
+          return;
+        }
+      }
+      if (await this.#store.replace(ledger, remembered?.note, received.note)) {
+        return;
+      }
+    }
+  }
+
+  /** Checks that the shorter of two histories is the beginning of the longer one. */
+  async #connect(remembered: Note, received: Note, signal?: AbortSignal): Promise<void> {
+    const [older, newer] = remembered.size < received.size ? [remembered, received] : [received, remembered];
+    const query = { ledger: this.#named(ledgerOf(received.origin)), from: older.size, to: newer.size };
+    try {
+      await checkGrowth(
+        older,
+        newer,
+        await this.#http.send({ path: "ledger/consistency", query, signal }, parseGrowth),
+      );
+    } catch (error) {
+      if (error instanceof Refused) {
+        throw new LedgerConflictError(error.message, remembered, received, [], error);
+      }
+      if (error instanceof MalformedAnswerError || isDenial(error)) {
+        throw new LedgerConflictError("the server has no proof that connects them", remembered, received, [], error);
+      }
+      throw error;
+    }
+  }
+}
+
+async function twoRoots(remembered: Note, received: Note, signers: Key[][]): Promise<LedgerConflictError> {
+  const convicted = await convictedKeys(remembered, received, signers.flat());
+  return new LedgerConflictError(
+    "their roots differ",
+    remembered,
+    received,
+    convicted.map((key) => key.id),
+  );
+}

@@ -1,0 +1,159 @@
+import { type Bytes, Fields, parseJson, toBytes, toKey } from "./codec.js";
+import { type Change, type Entry, readEntry } from "./entry.js";
+import { MalformedAnswerError, messageOf, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
+import { Backoff, type Call, type Exchange, type Http, isPassing, refusalOf } from "./http.js";
+import { type ReadOptions, type Reads, startsWith } from "./reads.js";
+import { equal } from "./verifier/bytes.js";
+
+export interface WatchOptions extends ReadOptions {
+  /** A table, or "*" for all but BlockDB's own. Default: "default". */
+  table?: string;
+  key?: Bytes;
+  prefix?: Bytes;
+  /** The first sequence; 0 is the beginning. Default: the entries that are written from now on. */
+  from?: number;
+  /** The `eventId` of the last entry that was processed. It takes the place of `from`. */
+  after?: string;
+  /** With shards, the only ledger to watch. */
+  ledgerId?: string;
+  /** Whether the events carry the values. Default: true. */
+  values?: boolean;
+  /** After this many milliseconds without even a heartbeat, the client connects again. Default: 45,000. */
+  maxSilence?: number;
+}
+
+/** A server-sent event. A heartbeat is one without any field. */
+interface ServerEvent {
+  event?: string;
+  id?: string;
+  data?: string;
+}
+
+/** Connects, and yields the events until the connection fails. It reads only while the caller asks for more. */
+async function* events(http: Http, exchange: Exchange, authorization: string | undefined, maxSilence: number) {
+  const response = await exchange.within(http.timeout, () => exchange.request(authorization));
+  if (response.status >= 400) {
+    const body = await exchange.within(http.timeout, () => http.bodyOf(response));
+    throw refusalOf(response.status, new TextDecoder().decode(body), response.headers.get("Retry-After"));
+  }
+  if (!response.body || !response.headers.get("Content-Type")?.startsWith("text/event-stream")) {
+    throw new MalformedAnswerError(`${exchange.server} does not answer a watch with a stream of events`);
+  }
+  const reader = response.body.getReader();
+  const decoder = new TextDecoder();
+  let event: ServerEvent = {};
+  let line = "";
+  for (;;) {
+    const { value } = await exchange.within(maxSilence, () => reader.read());
+    if (!value) {
+      throw new UnreachableError(`${exchange.server} has ended the watch`);
+    }
+    for (const piece of decoder.decode(value, { stream: true }).split(/(?<=\n)/)) {
+      line += piece;
+      if (line.length + (event.data?.length ?? 0) > http.maxAnswerBytes) {
+        throw new MalformedAnswerError(`an event of ${exchange.server} has more than ${http.maxAnswerBytes} bytes`);
+      }
+      if (!piece.endsWith("\n")) {
+        continue;
+      }
+      const [, name, text] = /^(event|id|data): ?([^\r\n]*)/.exec(line) ?? [];
+      if (name) {
+        event = { ...event, [name]: name === "data" && event.data !== undefined ? `${event.data}\n${text}` : text };
+      } else if (/^\r?\n/.test(line)) {
+        yield event;
+        event = {};
+      }
+      line = "";
+    }
+  }
+}
+
+/** Reads an event of the type entry, or throws the refusal in one of the type error. */
+function entryOf({ event, data = "" }: ServerEvent): Entry {
+  try {
+    const fields = new Fields(parseJson(data));
+    if (event === "error") {
+      throw refusalOf(fields.countIfAny("status") ?? 500, data);
+    }
+    return readEntry(fields, { table: fields.text("table") });
+  } catch (error) {
+    throw error instanceof RefusedError
+      ? error
+      : new MalformedAnswerError(`an event is not understood: ${messageOf(error)}`, error);
+  }
+}
+
+/** Yields `undefined` once it knows its position, and then each entry once. It replaces lost connections. */
+async function* follow(http: Http, call: Call, { from, after, maxSilence = 45_000 }: WatchOptions) {
+  const delivered = new Map<string | undefined, number>();
+  let position = after;
+  let started = false;
+  let backoff: Backoff | undefined;
+  for (;;) {
+    const authorization = await http.authorization();
+    const exchange = http.exchange({
+      ...call,
+      query: { ...call.query, from: position === undefined ? from : undefined },
+      headers: { Accept: "text/event-stream", ...(position !== undefined && { "Last-Event-ID": position }) },
+    });
+    try {
+      for await (const event of events(http, exchange, authorization, maxSilence)) {
+        const entry = event.event === "entry" || event.event === "error" ? entryOf(event) : undefined;
+if (entry && !event.id) { throw new MalformedAnswerError(`${exchange.server} sends an entry without an id`); }
+        position = event.id || position;
+        backoff = undefined;
+        if (!started && position !== undefined) {
+          started = true;
+          yield undefined;
+        }
+        // A server that resumes too early repeats some entries.
+        if (entry && entry.sequence > (delivered.get(entry.ledgerId) ?? -1)) {
+          delivered.set(entry.ledgerId, entry.sequence);
+          call.signal?.throwIfAborted();
+          yield { entry, eventId: position };
+        }
+      }
+    } catch (error) {
+      exchange.close();
+      call.signal?.throwIfAborted();
+      if (!(error instanceof UnreachableError || (error instanceof RefusedError && isPassing(error)))) {
+        throw error;
+      }
+      http.avoid(exchange.server);
+      backoff ??= new Backoff(http.retryFor);
+      await backoff.pauseAfter(error, call.signal);
+    } finally {
+      exchange.close();
+    }
+  }
+}
+
+export async function watch(http: Http, reads: Reads, options: WatchOptions): Promise<AsyncGenerator<Change, void>> {
+  const { table = "default", values = true, ledgerId: ledger, signal } = options;
+  const key = options.key === undefined ? undefined : toKey(options.key);
+  const prefix = options.prefix === undefined ? undefined : toBytes(options.prefix, "prefix");
+  const prove = reads.prover(options);
+  const call = { path: "watch", query: { table, key, prefix, ledger, values, encoding: "base64" }, signal };
+  const proved = new Map<string | undefined, number>();
+
+  async function* changes() {
+    for await (const next of follow(http, call, options)) {
+      const entry = next && prove ? await prove(next.entry) : next?.entry;
+      if (entry?.proof) {
+        const first = proved.get(entry.ledgerId) ?? (options.after === undefined ? options.from : 0) ?? 0;
+        const inTable = table === "*" ? !entry.table.startsWith("_") : entry.table === table;
+        const inKeys = key ? equal(entry.key, key) : startsWith(entry.key, prefix);
+        if (!inTable || !inKeys || entry.sequence < first || (ledger ?? entry.ledgerId) !== entry.ledgerId) {
+          throw new UnprovedError(`entry ${entry.sequence} was not asked for, or is out of order`, entry.proof.receipt);
+        }
+        proved.set(entry.ledgerId, entry.sequence + 1);
+      }
+      yield entry && Object.assign(entry, { eventId: next?.eventId });
+    }
+  }
+
+  // Only the first result is no change: it says that the watch is connected.
+  const generator = changes();
+  await generator.next();
+  return generator as AsyncGenerator<Change, void>;
+}

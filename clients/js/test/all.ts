@@ -1,0 +1,10 @@
+// All tests run in one process, because they share the servers. Those without a server come first, while the servers start.
+
+import "./retries.js";
+import "./calls.js";
+import "./transactions.js";
+import "./watch.js";
+import "./lies.js";
+import "./manual.js";
+import "./fork.js";
+import "./shards.js";

@@ -1,0 +1,157 @@
+// A proxy without the private key changes the answers of a real server.
+
+import assert from "node:assert/strict";
+import { readdir, utimes, writeFile } from "node:fs/promises";
+import { describe, type TestContext, test } from "node:test";
+import { BlockDb, StaleCheckpointError, UnprovedError } from "blockdb";
+import { FileCheckpointStore } from "blockdb/node";
+import { single } from "./servers.js";
+import { all, base64, Front, gate, problem } from "./support.js";
+
+const table = "versions";
+
+/** A client behind a proxy. It has seen the present state. */
+async function behindProxy(t: TestContext) {
+  const { url, keys, db: honest } = await single;
+  const front = await Front.start(t, url);
+  const checkpoints = new FileCheckpointStore(`checkpoints/${t.name}`);
+  const db = new BlockDb(front.url, { keys, checkpoints, retryFor: 0 });
+  const [{ ledgerId }] = await db.checkpoints();
+  return { db, front, honest, checkpoints, ledgerId };
+}
+
+describe("lies", { timeout: 120_000 }, () => {
+  test("a forged or mangled receipt is refused and not remembered", async (t) => {
+    const { db, front, honest, checkpoints, ledgerId } = await behindProxy(t);
+    const before = await checkpoints.load(ledgerId);
+    await honest.put("forged", "v5");
+    for (const [real, forged] of [
+      [`"value":"${base64("v5")}"`, `"value":"${base64("v6")}"`],
+      ['"entry_index":0', '"entry_index":1'],
+      ['"table":"default"', '"table":"defaulT"'],
+      ['"checkpoint":"blockdb', '"checkpoint":"blockdc'],
+      [/\\n\d+\\n/, "\\n9999\\n"],
+    ] as const) {
+      front.alter("/receipt/", (body) => body.replace(real, forged));
+      await assert.rejects(db.get("forged"), { name: "UnprovedError", evidence: /^\{"version":1/ });
+    }
+    for (const mangled of ["", "{}", "[]", "null", '{"version":1}', '{"version":2}']) {
+      front.alter("/", () => mangled);
+      await assert.rejects(db.get("forged"), { name: "MalformedAnswerError" });
+      await assert.rejects(db.checkpoints(), { name: "MalformedAnswerError" });
+    }
+    assert.equal(await checkpoints.load(ledgerId), before);
+  });
+
+  test("a valid receipt must answer the question", async (t) => {
+    const { db, front, honest } = await behindProxy(t);
+    const first = await honest.put("abc", "1", { table });
+    await honest.put("abc", "2", { table });
+    await honest.put("abc", "of another table");
+    await honest.put("xyz", "of another key", { table });
+    const redirect = (from: string | RegExp, to: string) =>
+      front.on("/", (asked) => front.passOn({ ...asked, path: asked.path.replace(from, to) }));
+    for (const [from, to] of [[base64("abc"), base64("xyz")], [table, "default"]]) {
+      redirect(from, to);
+      await assert.rejects(db.get("abc", { table }), { name: "UnprovedError", message: /another entry/ });
+      await assert.rejects(db.get("abc", { table, verify: false }), { name: "MalformedAnswerError" });
+    }
+    redirect(/&(sequence|at)=\d+/, "");
+    await assert.rejects(db.receipt("abc", { table, sequence: first.sequence }), /another entry/);
+    await assert.rejects(db.get("abc", { table, at: first.height }), /not a value of the state/);
+  });
+
+  test("lists and transactions return no unproved value", async (t) => {
+    const { db, front, honest } = await behindProxy(t);
+    const table = "listed";
+    await honest.batch([..."ab"].map((key) => ({ type: "put", key, value: '{"n":1}' })), { table });
+    const forge = (body: string) => body.replaceAll(base64('{"n":1}'), base64('{"n":2}'));
+    const unnumbered = (body: string) => forge(body).replace(/"sequence_number":\d+,?/g, "").replaceAll(",}", "}");
+    for (const [part, change, read] of [
+      ["/scan", forge, () => all(db.scan({ table }))],
+      ["/find", forge, () => all(db.find({ table, where: "n = 1" }))],
+      ["/history", forge, () => all(db.history("a", { table }))],
+      ["/history", (body: string) => body.replace('"put"', '"delete"'), () => all(db.history("a", { table }))],
+      ["/scan", (body: string) => body.replace(base64("a"), base64("A")), () => all(db.scan({ table }))],
+      ["/scan", (body: string) => body.replace(/\[(.*)\]/, "[$1,$1]"), () => all(db.scan({ table }))],
+      ["/get", forge, () => db.transact((tx) => tx.get("a", { table }))],
+      ["/get", unnumbered, () => db.transact((tx) => tx.get("a", { table }))],
+      ["/scan", unnumbered, () => db.transact((tx) => all(tx.scan({ table })))],
+    ] as const) {
+      front.alter(part, change);
+      await assert.rejects(read, UnprovedError, `${change} in ${read}`);
+    }
+    front.on("/scan", (asked) => front.passOn({ ...asked, path: asked.path.replace(/(prefix|from|to)=[^&]*&/, "") }));
+    for (const range of [{ prefix: "b" }, { from: "b" }, { to: "b" }]) {
+      await assert.rejects(all(db.scan({ table, ...range })), /not asked for/);
+    }
+  });
+
+  test("an old answer is asked for again, and then refused", async (t) => {
+    const { db, front, honest } = await behindProxy(t);
+    await honest.put("stale", "old", { table });
+    const old = { status: 200, body: String((await db.get("stale", { table }))?.proof?.receipt) };
+    await honest.put("stale", "new", { table });
+    await db.get("stale", { table });
+    let times = 0;
+    front.on("/receipt/", (asked) => (times++ === 0 ? old : front.passOn(asked)));
+    assert.equal((await db.get("stale", { table }))?.text(), "new");
+    front.on("/receipt/", () => old);
+    await assert.rejects(db.get("stale", { table }), StaleCheckpointError);
+    front.alter("/checkpoint", () => JSON.parse(old.body).checkpoint);
+    await assert.rejects(db.checkpoints(), StaleCheckpointError);
+  });
+
+  test("an answer that another call has overtaken passes, and does not rewind the memory", async (t) => {
+    const { db, front, honest, checkpoints, ledgerId } = await behindProxy(t);
+    await honest.put("slow", "1");
+    const [fetched, released] = [gate(), gate()];
+    front.on(encodeURIComponent(base64("slow")), async (asked) => {
+      const reply = await front.passOn(asked);
+      fetched.open();
+      return released.opened.then(() => reply);
+    });
+    const slow = db.get("slow");
+    await fetched.opened;
+    await honest.put("fast", "2");
+    const newest = JSON.parse(String((await db.get("fast"))?.proof?.receipt)).checkpoint;
+    released.open();
+    assert.notEqual(JSON.parse(String((await slow)?.proof?.receipt)).checkpoint, newest);
+    assert.equal(await checkpoints.load(ledgerId), newest);
+  });
+
+  test("a newer checkpoint needs a proof, and a server that cannot answer is not accused", async (t) => {
+    const { db, front, honest, checkpoints, ledgerId } = await behindProxy(t);
+    const before = await checkpoints.load(ledgerId);
+    await honest.put("grown", "v");
+    for (const [outcome, name] of [
+      [problem(503, "NotReady"), "RefusedError"],
+      [problem(403, "Forbidden"), "RefusedError"],
+      ["cut", "UnreachableError"],
+      [problem(404, "NotFound"), "LedgerConflictError"],
+      [{ status: 200, body: "{}" }, "LedgerConflictError"],
+    ] as const) {
+      front.on("/consistency", () => outcome);
+      await assert.rejects(db.get("grown"), { name });
+    }
+    front.alter("/consistency", (body) => body.replace(/\[.*?\]/, "[]"));
+    await assert.rejects(db.get("grown"), { name: "LedgerConflictError" });
+    assert.equal(await checkpoints.load(ledgerId), before);
+  });
+
+  test("a damaged store stops all verified reads", async (t) => {
+    const { db, checkpoints, ledgerId } = await behindProxy(t);
+    await checkpoints.replace(ledgerId, await checkpoints.load(ledgerId), "not a note");
+    await assert.rejects(db.get("common"), /stored checkpoint .* is damaged/);
+  });
+
+  test("of several writers to a file store one wins, and an abandoned lock is removed", async () => {
+    const replace = (expected: string | undefined, next: string) => new FileCheckpointStore("race").replace("id", expected, next);
+    const won = await Promise.all([..."abcdef"].map((note) => replace(undefined, note)));
+    assert.equal(won.filter(Boolean).length, 1);
+    await writeFile("race/id.checkpoint.lock", "");
+    await utimes("race/id.checkpoint.lock", 0, 0);
+    assert.ok(await replace("abcdef"[won.indexOf(true)], "next"));
+    assert.deepEqual(await readdir("race"), ["id.checkpoint"]);
+  });
+});

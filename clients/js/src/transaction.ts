@@ -175,8 +175,8 @@ class OpenTransaction implements Transaction {
   /** Frees the locks, also after the signal has aborted. One attempt is enough: the server's timeout frees them otherwise. */
   async rollback(): Promise<void> {
     this.#ended = true;
-await this.#last.catch(() => {});
-await this.#http.json({ ...this.#call("rollback", {}), signal: undefined, retryFor: 0 }, () => {}).catch(() => {});
+    await this.#last.catch(() => {});
+    await this.#http.json({ ...this.#call("rollback", {}), signal: undefined, retryFor: 0 }, () => {}).catch(() => {});
   }
 }
 

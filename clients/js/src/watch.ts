@@ -99,7 +99,9 @@ async function* follow(http: Http, call: Call, { from, after, maxSilence = 45_00
     try {
       for await (const event of events(http, exchange, authorization, maxSilence)) {
         const entry = event.event === "entry" || event.event === "error" ? entryOf(event) : undefined;
-if (entry && !event.id) { throw new MalformedAnswerError(`${exchange.server} sends an entry without an id`); }
+        if (entry && !event.id) {
+          throw new MalformedAnswerError(`${exchange.server} sends an entry without an id`);
+        }
         position = event.id || position;
         backoff = undefined;
         if (!started && position !== undefined) {

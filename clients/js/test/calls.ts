@@ -15,7 +15,10 @@ describe("calls", { timeout: 120_000 }, () => {
       for (const verify of [true, false]) {
         const options = { table: "bytes & more", verify };
         const entry = await db.get(key, options);
-        assert.deepEqual([entry?.key, entry?.value, Boolean(entry?.proof)], [new Uint8Array(key), new Uint8Array(key), verify]);
+        assert.deepEqual(
+          [entry?.key, entry?.value, Boolean(entry?.proof)],
+          [new Uint8Array(key), new Uint8Array(key), verify],
+        );
         assert.deepEqual((await all(db.history(key, options)))[0].value, entry?.value);
         assert.deepEqual((await all(db.scan({ ...options, prefix: key }), 1))[0].key, entry?.key);
       }
@@ -33,7 +36,13 @@ describe("calls", { timeout: 120_000 }, () => {
     assert.deepEqual(await db.put("once", "a"), { ...first, existing: true });
     await assert.rejects(db.put("once", "b"), { name: "RefusedError", code: "DuplicateKey", status: 409 });
     const { sequence } = await db.put("if", "1", { table, ifAbsent: true });
-    const refused = db.batch([{ type: "put", key: "beside", value: "x" }, { type: "delete", key: "if", ifSequence: sequence - 1 }], { table });
+    const refused = db.batch(
+      [
+        { type: "put", key: "beside", value: "x" },
+        { type: "delete", key: "if", ifSequence: sequence - 1 },
+      ],
+      { table },
+    );
     await assert.rejects(refused, { reason: "CONDITION_FAILED", currentSequence: sequence, operations: [1] });
     assert.equal(await db.get("beside", { table }), undefined);
     await db.delete("if", { table, ifSequence: sequence });
@@ -69,7 +78,10 @@ describe("calls", { timeout: 120_000 }, () => {
     await assert.rejects(db.get("life", { table }), { name: "UnprovedError", message: /withholds/ });
     await assert.rejects(db.get("life", { table, verify: false }), { code: "Erased" });
     const history = await all(db.history("life", { table, pageSize: 1 }));
-    assert.deepEqual(history.map((entry) => entry.deleted || (entry.value && entry.text())), ["1", true, null]);
+    assert.deepEqual(
+      history.map((entry) => entry.deleted || (entry.value && entry.text())),
+      ["1", true, null],
+    );
     assert.deepEqual(await all(db.history("never", { table })), []);
   });
 
@@ -77,7 +89,10 @@ describe("calls", { timeout: 120_000 }, () => {
     const front = await Front.start(t, (await single).url);
     const db = new BlockDb(front.url);
     const table = "lists";
-    const { height } = await db.batch([..."abcde"].map((key, n) => ({ type: "put", key, value: JSON.stringify({ n, name: `${key}'s` }) })), { table });
+    const { height } = await db.batch(
+      [..."abcde"].map((key, n) => ({ type: "put", key, value: JSON.stringify({ n, name: `${key}'s` }) })),
+      { table },
+    );
     const scan = db.scan({ table, pageSize: 2 });
     assert.equal((await scan.next()).value?.keyText(), "a");
     assert.equal(front.asked.filter((asked) => asked.path.includes("scan")).length, 1);

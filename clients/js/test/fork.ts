@@ -65,7 +65,10 @@ describe("a server with authentication", { timeout: 120_000 }, () => {
     await root.put("signed", "v");
     const admin = (path: string, body: object) => api(url, path, body, `Bearer ${token}`).then(JSON.parse);
     const { principal } = await admin("auth/principals", { name: "ann", role: "reader", table: "default" });
-    const reader = new BlockDb(url, { keys, token: (await admin("auth/tokens", { principal: principal.id ?? principal })).token });
+    const reader = new BlockDb(url, {
+      keys,
+      token: (await admin("auth/tokens", { principal: principal.id ?? principal })).token,
+    });
     assert.match(String((await reader.get("signed"))?.author), /^[0-9a-f]{16}$/);
     assert.equal(await reader.get("never"), undefined);
     await assert.rejects(reader.put("k", "v"), { code: "Forbidden" });

@@ -51,7 +51,10 @@ describe("lies", { timeout: 120_000 }, () => {
     await honest.put("xyz", "of another key", { table });
     const redirect = (from: string | RegExp, to: string) =>
       front.on("/", (asked) => front.passOn({ ...asked, path: asked.path.replace(from, to) }));
-    for (const [from, to] of [[base64("abc"), base64("xyz")], [table, "default"]]) {
+    for (const [from, to] of [
+      [base64("abc"), base64("xyz")],
+      [table, "default"],
+    ]) {
       redirect(from, to);
       await assert.rejects(db.get("abc", { table }), { name: "UnprovedError", message: /another entry/ });
       await assert.rejects(db.get("abc", { table, verify: false }), { name: "MalformedAnswerError" });
@@ -64,9 +67,15 @@ describe("lies", { timeout: 120_000 }, () => {
   test("lists and transactions return no unproved value", async (t) => {
     const { db, front, honest } = await behindProxy(t);
     const table = "listed";
-    await honest.batch([..."ab"].map((key) => ({ type: "put", key, value: '{"n":1}' })), { table });
+    await honest.batch(
+      [..."ab"].map((key) => ({ type: "put", key, value: '{"n":1}' })),
+      { table },
+    );
     const forge = (body: string) => body.replaceAll(base64('{"n":1}'), base64('{"n":2}'));
-    const unnumbered = (body: string) => forge(body).replace(/"sequence_number":\d+,?/g, "").replaceAll(",}", "}");
+    const unnumbered = (body: string) =>
+      forge(body)
+        .replace(/"sequence_number":\d+,?/g, "")
+        .replaceAll(",}", "}");
     for (const [part, change, read] of [
       ["/scan", forge, () => all(db.scan({ table }))],
       ["/find", forge, () => all(db.find({ table, where: "n = 1" }))],
@@ -146,7 +155,8 @@ describe("lies", { timeout: 120_000 }, () => {
   });
 
   test("of several writers to a file store one wins, and an abandoned lock is removed", async () => {
-    const replace = (expected: string | undefined, next: string) => new FileCheckpointStore("race").replace("id", expected, next);
+    const replace = (expected: string | undefined, next: string) =>
+      new FileCheckpointStore("race").replace("id", expected, next);
     const won = await Promise.all([..."abcdef"].map((note) => replace(undefined, note)));
     assert.equal(won.filter(Boolean).length, 1);
     await writeFile("race/id.checkpoint.lock", "");

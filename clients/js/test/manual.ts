@@ -41,7 +41,9 @@ describe("the manual", { timeout: 120_000 }, () => {
     const front = await Front.start(t);
     const flags = "--headless --no-sandbox --disable-gpu --disable-dev-shm-usage --no-first-run --no-proxy-server";
     const offline = ["--disable-background-networking", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-    const browser = spawn("chromium", [...flags.split(" "), ...offline, "--user-data-dir=browser", front.url], { stdio: "ignore" });
+    const browser = spawn("chromium", [...flags.split(" "), ...offline, "--user-data-dir=browser", front.url], {
+      stdio: "ignore",
+    });
     t.after(() => browser.kill() && once(browser, "exit"));
     const result = await new Promise((resolve, reject) => {
       browser.on("error", reject).on("exit", (code) => reject(new Error(`Chromium has ended with ${code}`)));

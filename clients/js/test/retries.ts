@@ -19,7 +19,12 @@ async function answering(t: TestContext, outcomes: Outcome[], options?: Options)
 
 describe("retries", { timeout: 120_000 }, () => {
   test("a write is repeated under one id, and a put to a write-once table needs none", async (t) => {
-    const { db, ids } = await answering(t, ["cut", problem(504, "Timeout", { retry_safe: true }), problem(500, "Internal"), DONE]);
+    const { db, ids } = await answering(t, [
+      "cut",
+      problem(504, "Timeout", { retry_safe: true }),
+      problem(500, "Internal"),
+      DONE,
+    ]);
     assert.equal((await db.delete("k", { table: "t" })).sequence, 7);
     await db.put("k", "v");
     await db.put("k", "v", { requestId: "mine" });
@@ -31,7 +36,10 @@ describe("retries", { timeout: 120_000 }, () => {
   });
 
   test("the policies of tables are asked for once, and an unknown table gets an id", async (t) => {
-    const tables = [{ name: "once", policy: "write-once" }, { name: "many", policy: "versioned" }];
+    const tables = [
+      { name: "once", policy: "write-once" },
+      { name: "many", policy: "versioned" },
+    ];
     const listed = { status: 200, body: JSON.stringify({ success: true, tables }) };
     const { db, ids } = await answering(t, [listed, DONE, DONE, problem(403, "Forbidden"), DONE]);
     for (const table of ["once", "many", "new", "new"]) {
@@ -85,8 +93,23 @@ describe("retries", { timeout: 120_000 }, () => {
   });
 
   test("a mangled answer is no success", async (t) => {
-    const changes = [["7", "-7"], ["7", '"7"'], ["7", "77777777777777777777"], ["bb", "xy"], ["aa", ""], ["true", "1"], ["true", 'true,"success":true']];
-    for (const body of ["", "null", "[1]", `${COMMIT}{}`, '{"a":'.repeat(5000), ...changes.map(([a, b]) => COMMIT.replace(a, b))]) {
+    const changes = [
+      ["7", "-7"],
+      ["7", '"7"'],
+      ["7", "77777777777777777777"],
+      ["bb", "xy"],
+      ["aa", ""],
+      ["true", "1"],
+      ["true", 'true,"success":true'],
+    ];
+    for (const body of [
+      "",
+      "null",
+      "[1]",
+      `${COMMIT}{}`,
+      '{"a":'.repeat(5000),
+      ...changes.map(([a, b]) => COMMIT.replace(a, b)),
+    ]) {
       const { db } = await answering(t, [{ status: 200, body }], { retryFor: 0 });
       await assert.rejects(db.put("k", "v"), OutcomeUnknownError, body);
       await assert.rejects(db.get("k"), { name: "MalformedAnswerError" }, body);
@@ -112,14 +135,22 @@ describe("retries", { timeout: 120_000 }, () => {
     const endless = await answering(t, [(response) => response.write("{")], { timeout: 50, retryFor: 0 });
     await assert.rejects(endless.db.get("k"), { name: "UnreachableError", message: /within 50 ms/ });
     await assert.rejects(endless.db.put("k", "v"), OutcomeUnknownError);
-    const long = await answering(t, [{ status: 200, body: " ".repeat(100_000) }], { maxAnswerBytes: 50_000, retryFor: 0 });
+    const long = await answering(t, [{ status: 200, body: " ".repeat(100_000) }], {
+      maxAnswerBytes: 50_000,
+      retryFor: 0,
+    });
     await assert.rejects(long.db.get("k"), /more than 50000 bytes/);
   });
 
   test("the client moves on to the next server, with the given fetch", async (t) => {
-    const fronts = await Promise.all([["cut" as const], [BUSY], [DONE]].map(async (one) => (await answering(t, one)).front));
+    const fronts = await Promise.all(
+      [["cut" as const], [BUSY], [DONE]].map(async (one) => (await answering(t, one)).front),
+    );
     const own = t.mock.fn(fetch);
-    const db = new BlockDb(fronts.map((front) => front.url), { fetch: own });
+    const db = new BlockDb(
+      fronts.map((front) => front.url),
+      { fetch: own },
+    );
     await db.put("a", "v");
     await db.put("b", "v");
     assert.deepEqual([...fronts.map((front) => front.asked.length), own.mock.callCount()], [1, 1, 2, 4]);
@@ -129,7 +160,10 @@ describe("retries", { timeout: 120_000 }, () => {
     let renewals = 0;
     const { db, front } = await answering(t, [problem(401, "Unauthorized")], { token: async () => `t${renewals++}` });
     await assert.rejects(db.put("k", "v"), { status: 401 });
-    assert.deepEqual(front.asked.map((asked) => asked.headers.authorization), ["Bearer t0", "Bearer t2"]);
+    assert.deepEqual(
+      front.asked.map((asked) => asked.headers.authorization),
+      ["Bearer t0", "Bearer t2"],
+    );
   });
 
   test("a signal ends a call", async (t) => {

@@ -29,7 +29,9 @@ export async function freePorts(count: number): Promise<number[]> {
 
 /** Starts a server, and returns its address once it listens. It keeps this process alive only until then. */
 function serve(directory: string, flags: string, settings = {}): Promise<string> {
-  const server = spawn(`${bin}/blockdb-server`, ["--data-dir", directory, ...flags.split(" ")], { env: { ...env, ...settings } });
+  const server = spawn(`${bin}/blockdb-server`, ["--data-dir", directory, ...flags.split(" ")], {
+    env: { ...env, ...settings },
+  });
   process.once("exit", () => server.kill("SIGKILL"));
   const outputs = [server.stdout as Socket, server.stderr as Socket];
   let said = "";
@@ -53,7 +55,11 @@ function serve(directory: string, flags: string, settings = {}): Promise<string>
 /** A request for which the client has no method. With a body it is a POST. */
 export async function api(url: string, path: string, body?: object, authorization?: string): Promise<string> {
   const headers = { "Content-Type": "application/json", ...(authorization && { Authorization: authorization }) };
-  const response = await fetch(`${url}/api/v1/${path}`, { method: body ? "POST" : "GET", body: JSON.stringify(body), headers });
+  const response = await fetch(`${url}/api/v1/${path}`, {
+    method: body ? "POST" : "GET",
+    body: JSON.stringify(body),
+    headers,
+  });
   const text = await response.text();
   assert.ok(response.ok, text);
   return text;
@@ -87,8 +93,16 @@ export const cluster = (async () => {
   const [a, b, raftA, raftB] = await freePorts(4);
   const settings = { BLOCKDB_CLUSTER_ELECTION_TIMEOUT: "2000" };
   const urls = await Promise.all([
-    serve("a", `--port ${a} --raft-port ${raftA} --shards 2 --cluster-id a --peers b:127.0.0.1:${b}:${raftB}`, settings),
-    serve("b", `--port ${b} --raft-port ${raftB} --shards 2 --cluster-id b --peers a:127.0.0.1:${a}:${raftA}`, settings),
+    serve(
+      "a",
+      `--port ${a} --raft-port ${raftA} --shards 2 --cluster-id a --peers b:127.0.0.1:${b}:${raftB}`,
+      settings,
+    ),
+    serve(
+      "b",
+      `--port ${b} --raft-port ${raftB} --shards 2 --cluster-id b --peers a:127.0.0.1:${a}:${raftA}`,
+      settings,
+    ),
   ]);
   // A new member signs from the next block on. A new table adds a block to every shard.
   for (let round = 0; round < 600; round++) {

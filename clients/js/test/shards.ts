@@ -6,7 +6,8 @@ import { FileCheckpointStore } from "blockdb/node";
 import { api, cluster, single } from "./servers.js";
 import { all, base64, Front, keysOf } from "./support.js";
 
-const sha256 = (...parts: (string | Uint8Array)[]) => parts.reduce((hash, part) => hash.update(part), createHash("sha256")).digest();
+const sha256 = (...parts: (string | Uint8Array)[]) =>
+  parts.reduce((hash, part) => hash.update(part), createHash("sha256")).digest();
 const ledgerOf = (key: string) => key.split("+")[0].slice(-32);
 
 function keyIn(table: string, shard: number): string {
@@ -15,7 +16,10 @@ function keyIn(table: string, shard: number): string {
 
 /** Writes one key in each shard, as one batch. */
 function writeBoth(db: BlockDb, table: string) {
-  return db.batch([1, 0].map((shard) => ({ type: "put", key: keyIn(table, shard), value: `{"n":${shard}}` })), { table });
+  return db.batch(
+    [1, 0].map((shard) => ({ type: "put", key: keyIn(table, shard), value: `{"n":${shard}}` })),
+    { table },
+  );
 }
 
 /** Makes a ledger whose signer calls it shard 0, and has written a key into it. Returns its key and both receipts. */
@@ -27,7 +31,10 @@ function forgeShard(keyOfShard1: string, table: string, key: string) {
   const vkey = `blockdb/${id}+${keyId.toString("hex")}+${base64(typed)}`;
   const number = (value: number, bytes: number) => value.toString(16).padStart(2 * bytes, "0");
   const hashes = [Buffer.alloc(32)];
-  const blocks = [["_shards", "layout", `1\n${vkey}\n${keyOfShard1}`], [table, key, "v"]].map(([table, key, value], height) => {
+  const blocks = [
+    ["_shards", "layout", `1\n${vkey}\n${keyOfShard1}`],
+    [table, key, "v"],
+  ].map(([table, key, value], height) => {
     const lengths = `010100000000${number(table.length, 2)}${number(key.length, 4)}${number(value.length, 4)}${number(0, 8)}`;
     const entry = Buffer.concat([Buffer.from(lengths, "hex"), Buffer.from(table + key), sha256(value)]);
     const place = Buffer.from(`4244420100000001${number(height, 8).repeat(3)}${id}`, "hex");
@@ -58,8 +65,14 @@ describe("a cluster with shards", { timeout: 240_000 }, () => {
         const entry = await db.get(keyIn(table, shard), { table });
         assert.deepEqual([entry?.json(), entry?.ledgerId], [{ n: shard }, ledgers[shard]]);
       }
-      assert.deepEqual((await db.bundle(String(commit.transactionId))).writes.map((write) => write.ledgerId).sort(), [...ledgers].sort());
-      assert.deepEqual((await db.checkpoints()).map((one) => one.ledgerId), ledgers);
+      assert.deepEqual(
+        (await db.bundle(String(commit.transactionId))).writes.map((write) => write.ledgerId).sort(),
+        [...ledgers].sort(),
+      );
+      assert.deepEqual(
+        (await db.checkpoints()).map((one) => one.ledgerId),
+        ledgers,
+      );
       const both = [keyIn(table, 0), keyIn(table, 1)];
       assert.equal(await keysOf(db.find({ table, where: "n >= 0", order: "n", pageSize: 1 })), both.join(" "));
       assert.equal(await keysOf(db.scan({ table, pageSize: 1 })), both.sort().join(" "));
@@ -116,17 +129,27 @@ describe("a cluster with shards", { timeout: 240_000 }, () => {
     await assert.rejects(client().get("k"), /not the one that was written/);
 
     front.answer = ({ path }) => ({ status: 200, body: path.includes("_shards") ? wrong.layout : wrong.receipt });
-    await assert.rejects(client(wrong.vkey).get(keyIn(table, 1), { table }), new RegExp(`must come from ledger ${ledgerOf(keys[1][0])}`));
+    await assert.rejects(
+      client(wrong.vkey).get(keyIn(table, 1), { table }),
+      new RegExp(`must come from ledger ${ledgerOf(keys[1][0])}`),
+    );
     await assert.rejects(client().get(keyIn(table, 1), { table }), /another database/);
   });
 
   test("keys of another database neither read nor write", async () => {
     const [{ urls, keys }, alone] = await Promise.all([cluster, single]);
-    for (const db of [new BlockDb(urls, { keys: alone.keys }), new BlockDb(alone.url, { keys: keys[0] }), new BlockDb(alone.url, { keys: keys.flat() })]) {
+    for (const db of [
+      new BlockDb(urls, { keys: alone.keys }),
+      new BlockDb(alone.url, { keys: keys[0] }),
+      new BlockDb(alone.url, { keys: keys.flat() }),
+    ]) {
       await assert.rejects(db.get("common"), { name: "UnprovedError" });
       await assert.rejects(db.get("never"), { name: "UnprovedError" });
       await assert.rejects(db.put("astray", "v"), { name: "RefusedError" });
     }
-    await assert.rejects(new BlockDb(alone.url, { keys: keys[0] }).get("common", { verify: false }), /another database/);
+    await assert.rejects(
+      new BlockDb(alone.url, { keys: keys[0] }).get("common", { verify: false }),
+      /another database/,
+    );
   });
 });

@@ -43,7 +43,9 @@ export class Front {
       } else if (typeof outcome === "function") {
         outcome(response);
       } else {
-        response.writeHead(outcome.status, { "Content-Type": "application/json", ...outcome.headers }).end(outcome.body);
+        response
+          .writeHead(outcome.status, { "Content-Type": "application/json", ...outcome.headers })
+          .end(outcome.body);
       }
     });
     await once(server.listen(0, "127.0.0.1"), "listening");
@@ -53,8 +55,15 @@ export class Front {
   }
 
   send({ path, headers, body }: Asked, signal?: AbortSignal): Promise<Response> {
-    const kept = Object.entries(headers).filter(([name]) => /^(accept|content-type|idempotency-key|last-event-id)$/.test(name));
-    const init = { method: body ? "POST" : "GET", body: body || undefined, headers: kept as [string, string][], signal };
+    const kept = Object.entries(headers).filter(([name]) =>
+      /^(accept|content-type|idempotency-key|last-event-id)$/.test(name),
+    );
+    const init = {
+      method: body ? "POST" : "GET",
+      body: body || undefined,
+      headers: kept as [string, string][],
+      signal,
+    };
     return fetch(this.#target + path, init);
   }
 

@@ -20,7 +20,10 @@ describe("transactions", { timeout: 120_000 }, () => {
       return tx.id;
     });
     assert.deepEqual([runs, (await db.get("counter", { table }))?.text()], [2, "11"]);
-    assert.deepEqual((await db.bundle(id)).writes.map((write) => Buffer.from(write.key).toString()), ["counter"]);
+    assert.deepEqual(
+      (await db.bundle(id)).writes.map((write) => Buffer.from(write.key).toString()),
+      ["counter"],
+    );
   });
 
   test("overlapping transactions lose no update", async () => {
@@ -35,15 +38,25 @@ describe("transactions", { timeout: 120_000 }, () => {
 
   test("it reads its own writes, in the order of the calls", async () => {
     const { db } = await single;
-    await db.batch(["own/a", "own/b"].map((key) => ({ type: "put", key, value: "old" })), { table });
+    await db.batch(
+      ["own/a", "own/b"].map((key) => ({ type: "put", key, value: "old" })),
+      { table },
+    );
     const ended = await db.transact(async (tx) => {
-      const [, , own] = await Promise.all([tx.put("own/c", "new", { table }), tx.delete("own/a", { table }), tx.get("own/c", { table })]);
+      const [, , own] = await Promise.all([
+        tx.put("own/c", "new", { table }),
+        tx.delete("own/a", { table }),
+        tx.get("own/c", { table }),
+      ]);
       assert.equal(own?.text(), "new");
       assert.equal(await keysOf(tx.scan({ table, prefix: "own/", pageSize: 1 })), "own/b own/c");
       return tx;
     });
     await assert.rejects(ended.get("own/a"), /has ended/);
-    assert.equal(await db.transact((tx) => keysOf(tx.scan({ table, prefix: "own/" })), { readOnly: true }), "own/b own/c");
+    assert.equal(
+      await db.transact((tx) => keysOf(tx.scan({ table, prefix: "own/" })), { readOnly: true }),
+      "own/b own/c",
+    );
   });
 
   test("nothing is written if the function throws, or if a write was refused", async () => {
@@ -79,7 +92,10 @@ describe("transactions", { timeout: 120_000 }, () => {
     assert.equal((await all(db.history("settled", { table }))).length, 1);
 
     front.on("/commit", () => problem(504, "Timeout", { retry_safe: false }));
-    await assert.rejects(db.transact((tx) => tx.put("open", "v", { table })), { name: "OutcomeUnknownError", retrySafe: false });
+    await assert.rejects(
+      db.transact((tx) => tx.put("open", "v", { table })),
+      { name: "OutcomeUnknownError", retrySafe: false },
+    );
     assert.equal(count("/tx"), 3);
   });
 });

@@ -40,10 +40,14 @@ describe("watch", { timeout: 120_000 }, () => {
         body += (await reader?.read())?.value;
       }
       await reader?.cancel();
-      return (response) => response.writeHead(200, headers).write(end.exec(body)?.[0], () => written.opened.then(() => response.end()));
+      return (response) =>
+        response.writeHead(200, headers).write(end.exec(body)?.[0], () => written.opened.then(() => response.end()));
     });
     const changes = await new BlockDb(front.url, { keys }).watch({ table: "broken" });
-    await db.batch([..."abcde"].map((key) => ({ type: "put", key, value: key })), { table: "broken" });
+    await db.batch(
+      [..."abcde"].map((key) => ({ type: "put", key, value: key })),
+      { table: "broken" },
+    );
     written.open();
     assert.equal(await keysOf(changes, 4), "a b c d");
     assert.equal(front.asked.filter((asked) => asked.path.includes("/watch")).length, 5);
@@ -60,9 +64,15 @@ describe("watch", { timeout: 120_000 }, () => {
     ];
     front.answer = () => outcomes[Math.min(front.asked.length, outcomes.length) - 1];
     const changes = await new BlockDb(front.url).watch({ from: 0, maxSilence: 300 });
-    assert.deepEqual([(await changes.next()).value?.eventId, (await changes.next()).value?.eventId], ["after-a", "after-b"]);
+    assert.deepEqual(
+      [(await changes.next()).value?.eventId, (await changes.next()).value?.eventId],
+      ["after-a", "after-b"],
+    );
     await assert.rejects(changes.next(), { code: "Conflict", status: 409 });
-    assert.deepEqual(front.asked.slice(0, 3).map((asked) => asked.headers["last-event-id"]), [undefined, "after-a", "after-a"]);
+    assert.deepEqual(
+      front.asked.slice(0, 3).map((asked) => asked.headers["last-event-id"]),
+      [undefined, "after-a", "after-a"],
+    );
   });
 
   test("a signal or return closes the connection", async (t) => {

@@ -31,7 +31,7 @@ export function indented(json) {
   let depth = 0;
   let out = "";
   const line = () => "\n" + "  ".repeat(depth);
-  for (const [part] of json.matchAll(/"(?:[^"\\]|\\.)*"|[{}\[\],:]|[^\s{}\[\],:"]+/g)) {
+  for (const [part] of json.matchAll(/"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g)) {
     const opened = out.endsWith("{") || out.endsWith("[");
     if (part === "}" || part === "]") {
       depth--;
@@ -118,7 +118,7 @@ const SHOWN_LENGTH_MAX = 200_000;
 
 async function stream(response, shown) {
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let part; !(part = await reader.read()).done; ) {
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
     const atEnd = shown.scrollTop + shown.clientHeight >= shown.scrollHeight - 4;
     shown.textContent = (shown.textContent + part.value).slice(-SHOWN_LENGTH_MAX);
     if (atEnd) {

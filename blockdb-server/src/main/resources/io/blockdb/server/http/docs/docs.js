@@ -13,7 +13,7 @@ const token = document.getElementById("token");
 
 /** The target of a reference. Anything else is returned unchanged. */
 function resolved(api, part) {
-  return part && part.$ref ? part.$ref.slice(2).split("/").reduce((at, name) => at[name], api) : part;
+  return part?.$ref ? part.$ref.slice(2).split("/").reduce((at, name) => at[name], api) : part;
 }
 
 function operationsOf(api) {
@@ -69,7 +69,9 @@ function forms(operation) {
   const found = new Set();
   for (const [status, answer] of Object.entries(operation.responses)) {
     if (status < "300") {
-      Object.keys(answer.content ?? {}).forEach((type) => found.add(type.split(";")[0]));
+      for (const type of Object.keys(answer.content ?? {})) {
+        found.add(type.split(";")[0]);
+      }
     }
   }
   return [...found];
@@ -193,7 +195,7 @@ function inside(api, operation) {
     answer.replaceChildren(element("p", { className: "quiet", textContent: "Waiting for the response…" }));
     try {
       const answered = await send(form.request(), answer, ending.signal);
-      offerToken(operation, answered, answer);
+      offerToken(answered, answer);
     } catch (problem) {
       const stopped = problem.name === "AbortError";
       answer.append(element("p", { className: stopped ? "quiet" : "failed", textContent: stopped ? "Stopped." : problem.message }));
@@ -229,7 +231,7 @@ function inside(api, operation) {
 }
 
 /** After a login, offers to use its token. */
-function offerToken(operation, answered, place) {
+function offerToken(answered, place) {
   if (answered && typeof answered.token === "string") {
     const taking = element("button", { type: "button", textContent: "Use this token from now on" });
     taking.addEventListener("click", () => {

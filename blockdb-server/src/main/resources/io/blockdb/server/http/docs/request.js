@@ -52,7 +52,7 @@ export function requestOf(base, operation, filled, body, accept, token) {
 
 /** Quotes text as one word of a shell command (POSIX, 2.2.2). */
 export function quoted(text) {
-  return /^[A-Za-z0-9_\/:=.,@%+-]+$/.test(text) ? text : "'" + text.replaceAll("'", "'\\''") + "'";
+  return /^[A-Za-z0-9_/:=.,@%+-]+$/.test(text) ? text : "'" + text.replaceAll("'", "'\\''") + "'";
 }
 
 /** The curl command for a request. It refers to the token as $BLOCKDB_TOKEN, so that the command can be shared. */

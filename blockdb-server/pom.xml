@@ -118,8 +118,8 @@
       </resource>
       <!-- The pages check proofs with the verifier of the JavaScript client. -->
       <resource>
-        <directory>../clients/js/src/verifier</directory>
         <targetPath>io/blockdb/server/http/docs</targetPath>
+        <directory>../clients/js/src/verifier</directory>
         <excludes>
           <exclude>index.js</exclude>
           <exclude>layout.js</exclude>

@@ -130,6 +130,20 @@
     </dependency>
   </dependencies>
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- The pages check proofs with the verifier of the JavaScript client. -->
+      <resource>
+        <targetPath>io/blockdb/server/http/docs</targetPath>
+        <directory>../clients/js/src/verifier</directory>
+        <excludes>
+          <exclude>index.js</exclude>
+          <exclude>layout.js</exclude>
+        </excludes>
+      </resource>
+    </resources>
     <plugins>
       <!-- Makes the classes of gRPC's messages from src/main/proto. Maven downloads the compiler. -->
       <plugin>

@@ -1,23 +1,27 @@
 #!/usr/bin/env python3
 """Checks receipts of BlockDB, and the growth from one checkpoint to another, with only the public keys.
 
-It was written from the specification, docs/LEDGER.md, and shares no code with BlockDB. It needs only the standard library of
-Python 3.8 or newer, and is short enough for an auditor to read before using it.
+It was written from the specification, docs/LEDGER.md, and shares no code with the server. It needs only the standard
+library of Python 3.8 or newer, and is short enough for an auditor to read before using it. The Python client has this
+same file as its verifier.
 
   verify_receipt.py receipt RECEIPT.json --key VKEY[,VKEY...] [--key ...] [--threshold K] [--value FILE]
-  verify_receipt.py consistency OLD.note PROOF.json [--checkpoint NEW.note] --key VKEY[,VKEY...] [--key ...] [--threshold K]
+  verify_receipt.py consistency OLD.note PROOF.json [--checkpoint NEW.note] --key VKEY[,VKEY...] [--key ...]
+      [--threshold K]
 
-RECEIPT.json may also be the bundle of a transaction. The keys may belong to several ledgers; the threshold holds for each.
-Each --key is one signer: its keys, including retired ones, separated by commas or line feeds, or a file with them. With a
-threshold above 1, a single --key lists all signers: one in each line, or in each paragraph if it has empty lines. FILE '-'
-reads standard input.
-PROOF.json is {"old_size": m, "new_size": n, "proof": ["base64", ...], "checkpoint": "the newer note"}; the last field is
-optional. Exit status: 0 valid, 1 not valid, 2 wrong usage, 3 a file cannot be read, so nothing was checked.
+RECEIPT.json may also be the bundle of a transaction. The keys may belong to several ledgers; the threshold holds for
+each. Each --key is one signer: its keys, including retired ones, separated by commas or line feeds, or a file with
+them. With a threshold above 1, a single --key lists all signers: one in each line, or in each paragraph if it has empty
+lines. FILE '-' reads standard input.
+PROOF.json is {"old_size": m, "new_size": n, "proof": ["base64", ...], "checkpoint": "the newer note"}; the last field
+is optional. Exit status: 0 valid, 1 not valid, 2 wrong usage, 3 a file cannot be read, so nothing was checked.
 
-A receipt proves that the history which the signers vouch for contains this entry at this position. It does not prove that
-there is no newer revision, that another key is absent, that a list is complete, that a write-once key was written only once,
-or that the entry has not expired or been erased since. The time is only that of the writer's clock.
+A receipt proves that the history which the signers vouch for contains this entry at this position. It does not prove
+that there is no newer revision, that another key is absent, that a list is complete, that a write-once key was written
+only once, or that the entry has not expired or been erased since. The time is only that of the writer's clock.
 """
+
+from __future__ import annotations
 
 import argparse
 import base64
@@ -25,14 +29,20 @@ import binascii
 import contextlib
 import datetime
 import hashlib
+import io
 import json
 import os
 import re
 import sys
-from typing import Iterator, List, Optional
+from typing import Any, Callable, Iterator, NoReturn, Tuple, TypeVar
 
 NUMBER_MAX = 2**53 - 1
 EMPTY_ROOT = hashlib.sha256(b"").digest()
+
+T = TypeVar("T")
+Point = Tuple[int, int, int, int]
+# Takes a public key, a message and a signature, as signature_holds does.
+SignatureCheck = Callable[[bytes, bytes, bytes], bool]
 
 
 class Refused(Exception):
@@ -49,12 +59,18 @@ def reading() -> Iterator[None]:
     try:
         yield
     except Refused as refused:
-        raise Unreadable(str(refused))
+        raise Unreadable(str(refused)) from None
 
 
-def require(condition, why):
+def require(condition: object, why: str) -> None:
     if not condition:
         raise Refused(why)
+
+
+def present(value: T | None, why: str) -> T:
+    if value is None:
+        raise Refused(why)
+    return value
 
 
 # ---- Ed25519, verification only (RFC 8032, 5.1.7, without the cofactor)
@@ -65,7 +81,7 @@ D = -121665 * pow(121666, P - 2, P) % P
 SQRT_MINUS_1 = pow(2, (P - 1) // 4, P)
 
 
-def point_add(p, q):
+def point_add(p: Point, q: Point) -> Point:
     """Adds two points in extended coordinates (X, Y, Z, T)."""
     a = (p[1] - p[0]) * (q[1] - q[0]) % P
     b = (p[1] + p[0]) * (q[1] + q[0]) % P
@@ -75,7 +91,7 @@ def point_add(p, q):
     return e * f % P, g * h % P, f * g % P, e * h % P
 
 
-def point_multiply(scalar, point):
+def point_multiply(scalar: int, point: Point) -> Point:
     result = (0, 1, 1, 0)
     while scalar > 0:
         if scalar & 1:
@@ -85,7 +101,7 @@ def point_multiply(scalar, point):
     return result
 
 
-def point_decode(encoded):
+def point_decode(encoded: bytes) -> Point | None:
     """Decodes a point from 32 bytes; returns None if they are invalid (RFC 8032, 5.1.3)."""
     y = int.from_bytes(encoded, "little")
     sign = y >> 255
@@ -105,22 +121,22 @@ def point_decode(encoded):
     return x, y, 1, x * y % P
 
 
-def point_encode(point):
+def point_encode(point: Point) -> bytes:
     inverse = pow(point[2], P - 2, P)
     x, y = point[0] * inverse % P, point[1] * inverse % P
     return (y | (x & 1) << 255).to_bytes(32, "little")
 
 
-BASE = point_decode((4 * pow(5, P - 2, P) % P).to_bytes(32, "little"))
+BASE = present(point_decode((4 * pow(5, P - 2, P) % P).to_bytes(32, "little")), "the base point is wrong")
 
 
-def has_small_order(point):
+def has_small_order(point: Point) -> bool:
     for _ in range(3):
         point = point_add(point, point)
     return point_encode(point) == point_encode((0, 1, 1, 0))
 
 
-def signature_holds(public_key, message, signature):
+def signature_holds(public_key: bytes, message: bytes, signature: bytes) -> bool:
     if len(signature) != 64:
         return False
     r, s = signature[:32], int.from_bytes(signature[32:], "little")
@@ -134,55 +150,59 @@ def signature_holds(public_key, message, signature):
 
 # ---- Text
 
-def canonical_base64(text, what):
+
+def canonical_base64(text: Any, what: str) -> bytes:
     require(isinstance(text, str), what + " is not a string")
     try:
         raw = base64.b64decode(text.encode("ascii"), validate=True)
     except (ValueError, binascii.Error):
-        raise Refused(what + " is not base64")
+        raise Refused(what + " is not base64") from None
     require(base64.b64encode(raw).decode("ascii") == text, what + " is not canonical base64")
     return raw
 
 
-def is_control(character):
+def is_control(character: str) -> bool:
     code = ord(character)
     return code < 0x20 or 0x7F <= code <= 0x9F
 
 
-def check_text(text, what):
+def check_text(text: str, what: str) -> None:
     require(not any(is_control(c) for c in text), what + " has a control character")
 
 
 # ---- Keys and checkpoints
 
+
 class VerifierKey:
-    def __init__(self, text):
+    def __init__(self, text: str) -> None:
         match = re.fullmatch(r"([!-*,-~]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)", text)
-        require(match, "a verifier key does not have the form name+key_id+base64")
-        self.name, self.key_id = match.group(1), match.group(2)
+        self.name, self.key_id, encoded = present(
+            match, "a verifier key does not have the form name+key_id+base64"
+        ).groups()
         check_origin(self.name)
-        typed = canonical_base64(match.group(3), "verifier key")
+        typed = canonical_base64(encoded, "verifier key")
         require(len(typed) == 33 and typed[0] == 1, "a verifier key is not an Ed25519 key of 32 bytes")
-        require(hashlib.sha256(self.name.encode() + b"\n" + typed).hexdigest()[:8] == self.key_id,
-                "the key_id of a verifier key does not match the key")
+        require(
+            hashlib.sha256(self.name.encode() + b"\n" + typed).hexdigest()[:8] == self.key_id,
+            "the key_id of a verifier key does not match the key",
+        )
         self.public_key = typed[1:]
-        point = point_decode(self.public_key)
-        require(point is not None, "a public key is not a point of the curve")
+        point = present(point_decode(self.public_key), "a public key is not a point of the curve")
         require(not has_small_order(point), "a public key has small order")
 
 
-def check_origin(text):
+def check_origin(text: str) -> None:
     require(re.fullmatch(r"[!-*,-~]+/[0-9a-f]{32}", text), "the origin does not have the form <name>/<ledger id>")
 
 
 class Signers:
     """Signers, each a list of verifier keys, and how many of them must have signed."""
 
-    def __init__(self, signers, threshold):
+    def __init__(self, signers: list[list[str]], threshold: int, holds: SignatureCheck = signature_holds) -> None:
         require(1 <= threshold <= len(signers), "the threshold is not 1 to the number of signers")
         require(all(signers), "a signer has no key")
         self.signers = [[VerifierKey(key) for key in keys] for keys in signers]
-        self.threshold = threshold
+        self.threshold, self.holds = threshold, holds
         every = [key for keys in self.signers for key in keys]
         require(len({key.key_id for key in every}) == len(every), "two keys have the same key_id")
         require(len({key.name for key in every}) == 1, "the keys belong to different ledgers")
@@ -192,39 +212,44 @@ class Signers:
 class Keyring:
     """The Signers of each ledger that the keys name. A signer may have keys of several ledgers."""
 
-    def __init__(self, signers, threshold):
+    def __init__(self, signers: list[list[str]], threshold: int, holds: SignatureCheck = signature_holds) -> None:
         require(signers and all(signers), "a signer has no key")
-        self.ledgers = {}
+        self.ledgers: dict[str, Signers] = {}
         for name in {key.split("+")[0] for keys in signers for key in keys}:
             own = [[key for key in keys if key.split("+")[0] == name] for keys in signers]
-            self.ledgers[name] = Signers([keys for keys in own if keys], threshold)
+            self.ledgers[name] = Signers([keys for keys in own if keys], threshold, holds)
 
-    def of(self, note):
+    def of(self, note: Any) -> Signers:
         origin = Checkpoint(note).origin
-        require(origin in self.ledgers, "the checkpoint belongs to ledger %s, and no key does" % origin)
+        require(origin in self.ledgers, f"the checkpoint belongs to ledger {origin}, and no key does")
         return self.ledgers[origin]
 
 
 class Checkpoint:
     @reading()
-    def __init__(self, note):
+    def __init__(self, note: Any) -> None:
         require(isinstance(note, str), "the checkpoint is missing, or is not a string")
         try:
             note.encode("utf-8")
         except UnicodeEncodeError:
-            raise Refused("the checkpoint has a lone surrogate")
+            raise Refused("the checkpoint has a lone surrogate") from None
         check_text(note.replace("\n", ""), "the checkpoint")
+        self.note: str = note
         blank = note.rfind("\n\n")
         require(blank >= 0, "the checkpoint has no blank line")
-        self.text, lower = note[:blank + 1], note[blank + 2:]
-        require(not self.text.startswith("\n") and "\n\n" not in self.text,
-                "the checkpoint has an empty line within its text")
+        self.text, lower = self.note[: blank + 1], self.note[blank + 2 :]
+        require(
+            not self.text.startswith("\n") and "\n\n" not in self.text,
+            "the checkpoint has an empty line within its text",
+        )
         lines = self.text.split("\n")[:-1]
         require(len(lines) >= 3, "the checkpoint has fewer than three lines")
         self.origin = lines[0]
         check_origin(self.origin)
-        require(re.fullmatch(r"0|[1-9][0-9]{0,15}", lines[1]) and int(lines[1]) <= NUMBER_MAX,
-                "the tree size is not a valid number")
+        require(
+            re.fullmatch(r"0|[1-9][0-9]{0,15}", lines[1]) and int(lines[1]) <= NUMBER_MAX,
+            "the tree size is not a valid number",
+        )
         self.tree_size = int(lines[1])
         self.root = canonical_base64(lines[2], "the root")
         require(len(self.root) == 32, "the root does not have 32 bytes")
@@ -235,42 +260,48 @@ class Checkpoint:
         self.signatures = [self.signature_line(line) for line in lines]
 
     @staticmethod
-    def signature_line(line):
+    def signature_line(line: str) -> tuple[str, str, bytes]:
         parts = line.split(" ")
-        require(len(parts) == 3 and parts[0] == "\u2014", "a signature line does not have the form '\u2014 name base64'")
+        require(
+            len(parts) == 3 and parts[0] == "\u2014", "a signature line does not have the form '\u2014 name base64'"
+        )
         name = parts[1]
         require(name and "+" not in name and not any(c.isspace() for c in name), "a signature line has no key name")
         raw = canonical_base64(parts[2], "a signature line")
         require(len(raw) >= 5, "a signature line has fewer than 5 bytes")
         return name, raw[:4].hex(), raw[4:]
 
-    def verify(self, signers):
-        require(self.origin == signers.name, "the checkpoint belongs to ledger %s, the keys to %s"
-                % (self.origin, signers.name))
+    def verify(self, signers: Signers) -> None:
+        require(
+            self.origin == signers.name, f"the checkpoint belongs to ledger {self.origin}, the keys to {signers.name}"
+        )
         signed = 0
         for keys in signers.signers:
             counts = False
             for key in keys:
                 for name, key_id, signature in self.signatures:
                     if name == key.name and key_id == key.key_id:
-                        require(signature_holds(key.public_key, self.text.encode(), signature),
-                                "the signature of key %s is invalid" % key_id)
+                        require(
+                            signers.holds(key.public_key, self.text.encode(), signature),
+                            f"the signature of key {key_id} is invalid",
+                        )
                         counts = True
             signed += counts
-        require(signed >= signers.threshold, "%d signers have signed, %d are needed" % (signed, signers.threshold))
+        require(signed >= signers.threshold, f"{signed} signers have signed, {signers.threshold} are needed")
 
 
 # ---- Merkle trees (RFC 9162, 2.1.1, 2.1.3.2 and 2.1.4.2)
 
-def leaf_hash(data):
+
+def leaf_hash(data: bytes) -> bytes:
     return hashlib.sha256(b"\x00" + data).digest()
 
 
-def node_hash(left, right):
+def node_hash(left: bytes, right: bytes) -> bytes:
     return hashlib.sha256(b"\x01" + left + right).digest()
 
 
-def inclusion_holds(leaf, index, size, path, root):
+def inclusion_holds(leaf: bytes, index: int, size: int, path: list[bytes], root: bytes) -> bool:
     if not 0 <= index < size:
         return False
     fn, sn, node = index, size - 1, leaf
@@ -287,11 +318,11 @@ def inclusion_holds(leaf, index, size, path, root):
     return sn == 0 and node == root
 
 
-def range_root(leaves, first, size, path):
-    """The root of a tree that has these leaves from index first on. The path has the subtrees without any of them."""
+def range_root(leaves: list[bytes], first: int, size: int, path: list[bytes]) -> bytes:
+    """The root of a tree that has these leaves from index first on. The path has the other subtrees."""
     others = path[::-1]
 
-    def root(begin, end):
+    def root(begin: int, end: int) -> bytes:
         if end <= first or begin >= first + len(leaves):
             require(others, "a path is too short")
             return others.pop()
@@ -306,7 +337,7 @@ def range_root(leaves, first, size, path):
     return found
 
 
-def consistency_holds(old_size, new_size, old_root, new_root, path):
+def consistency_holds(old_size: int, new_size: int, old_root: bytes, new_root: bytes, path: list[bytes]) -> bool:
     if not 0 <= old_size <= new_size <= NUMBER_MAX:
         return False
     if old_size == 0:
@@ -337,106 +368,133 @@ def consistency_holds(old_size, new_size, old_root, new_root, path):
 
 # ---- Block headers and entries
 
+
 class Header:
-    def __init__(self, raw):
+    def __init__(self, raw: bytes) -> None:
         require(len(raw) == 112, "the header does not have 112 bytes")
         require(raw[:3] == b"BDB", "the header does not begin with BDB")
-        require(raw[3] == 1, "the header's version is %d: this verifier may be too old" % raw[3])
+        require(raw[3] == 1, f"the header's version is {raw[3]}: this verifier may be too old")
         self.entry_count = int.from_bytes(raw[4:8], "big")
         self.height, self.first_sequence, self.timestamp = (
-            int.from_bytes(raw[at:at + 8], "big") for at in (8, 16, 24))
+            int.from_bytes(raw[at : at + 8], "big") for at in (8, 16, 24)
+        )
         self.ledger_id, previous_hash, self.entries_root = raw[32:48].hex(), raw[48:80], raw[80:112]
         require(self.entry_count >= 1, "the block is empty")
-        require(max(self.height, self.first_sequence, self.timestamp) <= NUMBER_MAX
-                and self.first_sequence + self.entry_count <= 2**53, "a number of the header is out of range")
+        require(
+            max(self.height, self.first_sequence, self.timestamp) <= NUMBER_MAX
+            and self.first_sequence + self.entry_count <= 2**53,
+            "a number of the header is out of range",
+        )
         if self.height == 0:
-            require(previous_hash == bytes(32) and self.first_sequence == 0,
-                    "block 0 has a previous_hash or a first_sequence")
+            require(
+                previous_hash == bytes(32) and self.first_sequence == 0,
+                "block 0 has a previous_hash or a first_sequence",
+            )
         else:
             require(self.first_sequence >= self.height, "first_sequence is below the height")
 
 
 class Entry:
-    def __init__(self, raw):
+    def __init__(self, raw: bytes) -> None:
         require(len(raw) >= 56 and raw[0] == 1, "the entry's format is unknown: this verifier may be too old")
         self.kind, self.salt_length, flags = raw[1], raw[2], raw[3]
-        require(self.kind in (1, 2) and self.salt_length in (0, 16) and flags in (0, 1),
-                "the entry has an unknown kind, salt_length or flag")
+        require(
+            self.kind in (1, 2) and self.salt_length in (0, 16) and flags in (0, 1),
+            "the entry has an unknown kind, salt_length or flag",
+        )
         self.joined = flags == 1
-        author, table = (int.from_bytes(raw[at:at + 2], "big") for at in (4, 6))
-        key, self.value_length = (int.from_bytes(raw[at:at + 4], "big") for at in (8, 12))
+        author, table = (int.from_bytes(raw[at : at + 2], "big") for at in (4, 6))
+        key, self.value_length = (int.from_bytes(raw[at : at + 4], "big") for at in (8, 12))
         self.expires_at = int.from_bytes(raw[16:24], "big")
-        require(author <= 255 and 1 <= table <= 255 and 1 <= key <= 64000 and key + self.value_length <= 8 << 20
-                and self.expires_at <= NUMBER_MAX, "a length or the expiry of the entry is out of range")
+        require(
+            author <= 255
+            and 1 <= table <= 255
+            and 1 <= key <= 64000
+            and key + self.value_length <= 8 << 20
+            and self.expires_at <= NUMBER_MAX,
+            "a length or the expiry of the entry is out of range",
+        )
         require(len(raw) == 56 + author + table + key, "the entry has too many or too few bytes")
         try:
-            self.author = raw[24:24 + author].decode("utf-8")
-            self.table = raw[24 + author:24 + author + table].decode("utf-8")
+            self.author = raw[24 : 24 + author].decode("utf-8")
+            self.table = raw[24 + author : 24 + author + table].decode("utf-8")
         except UnicodeDecodeError:
-            raise Refused("author or table of the entry is not UTF-8")
+            raise Refused("author or table of the entry is not UTF-8") from None
         check_text(self.author, "the author")
         check_text(self.table, "the table")
-        self.key = raw[24 + author + table:-32]
+        self.key = raw[24 + author + table : -32]
         self.value_digest = raw[-32:]
         if self.kind == 2:
-            require(self.salt_length == 0 and self.value_length == 0 and self.expires_at == 0
-                    and self.value_digest == EMPTY_ROOT, "a delete has a salt, a value, an expiry or a wrong digest")
+            require(
+                self.salt_length == 0
+                and self.value_length == 0
+                and self.expires_at == 0
+                and self.value_digest == EMPTY_ROOT,
+                "a delete has a salt, a value, an expiry or a wrong digest",
+            )
 
 
 # ---- Receipts
 
 FIELDS = {"version", "table", "key", "value", "salt", "sequence", "height", "entry", "entry_index", "entry_path",
-          "header", "block_path", "checkpoint"}
+          "header", "block_path", "checkpoint"}  # fmt: skip
 
 
 @reading()
-def parse_json(text):
+def parse_json(text: str) -> dict[str, Any]:
     """Parses a JSON object strictly: no repeated names, no lone surrogates, numbers as 0|[1-9][0-9]*."""
-    def unique(pairs):
+
+    def unique(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         names = [name for name, _ in pairs]
         require(len(set(names)) == len(names), "a field occurs twice")
         return dict(pairs)
 
-    def integer(literal):
+    def integer(literal: str) -> int:
         require(re.fullmatch(r"0|[1-9][0-9]{0,15}", literal), "a number has an invalid form")
         return int(literal)
 
-    def refuse(literal):
+    def refuse(literal: str) -> NoReturn:
         raise Refused("a number has an invalid form: " + literal)
 
     # Python's parser accepts "\u +74" as an escape; JSON does not.
     for match in re.finditer(r"(?<!\\)(?:\\\\)*\\u(.{0,4})", text, re.S):
         require(re.fullmatch(r"[0-9a-fA-F]{4}", match.group(1)), "an escape without four hex digits")
     try:
-        value = json.loads(text, object_pairs_hook=unique, parse_int=integer, parse_float=refuse, parse_constant=refuse)
+        value: dict[str, Any] = json.loads(
+            text, object_pairs_hook=unique, parse_int=integer, parse_float=refuse, parse_constant=refuse
+        )
     except (ValueError, RecursionError) as error:
-        raise Refused("not JSON: %s" % error)
+        raise Refused(f"not JSON: {error}") from None
     require(isinstance(value, dict), "not a JSON object")
     return value
 
 
 @reading()
-def number(fields, name):
-    value = fields[name]
+def number(fields: dict[str, Any], name: str) -> int:
+    value: int = fields[name]
     require(type(value) is int and 0 <= value <= NUMBER_MAX, name + " is not a number from 0 to 2^53 - 1")
     return value
 
 
 @reading()
-def hashes(fields, name):
+def hashes(fields: dict[str, Any], name: str) -> list[bytes]:
     require(isinstance(fields[name], list), name + " is not a list")
     path = [canonical_base64(item, name) for item in fields[name]]
     require(all(len(node) == 32 for node in path), name + " has a hash that does not have 32 bytes")
     return path
 
 
-def verify_receipt(text, signers, separate_value=None):
+def verify_receipt(
+    text: str, signers: Signers, separate_value: bytes | None = None
+) -> tuple[Entry, Header, bytes | None, Checkpoint]:
     """Checks a receipt and returns what it proves. The steps are those of LEDGER.md, section Receipt."""
     fields = parse_json(text)
     with reading():
         require(set(fields) == FIELDS, "fields are missing or unknown")
-        require(type(fields["version"]) is int and fields["version"] == 1,
-                "the receipt's version is unknown: this verifier may be too old")
+        require(
+            type(fields["version"]) is int and fields["version"] == 1,
+            "the receipt's version is unknown: this verifier may be too old",
+        )
         require(isinstance(fields["table"], str), "the table is not a string")
         key = canonical_base64(fields["key"], "key")
         value = None if fields["value"] is None else canonical_base64(fields["value"], "value")
@@ -451,9 +509,13 @@ def verify_receipt(text, signers, separate_value=None):
     # 2. The header.
     header = Header(header_raw)
     require(header.ledger_id == checkpoint.origin.rsplit("/", 1)[1], "the header belongs to another ledger")
-    require(header.height == height < checkpoint.tree_size, "the height differs from the receipt's, or is not in the tree")
-    require(index < header.entry_count and header.first_sequence + index == sequence,
-            "the sequence differs from the receipt's")
+    require(
+        header.height == height < checkpoint.tree_size, "the height differs from the receipt's, or is not in the tree"
+    )
+    require(
+        index < header.entry_count and header.first_sequence + index == sequence,
+        "the sequence differs from the receipt's",
+    )
     # 3. The entry.
     entry = Entry(entry_raw)
     require(not (entry.joined and index == header.entry_count - 1), "a batch does not end with its block")
@@ -467,19 +529,29 @@ def verify_receipt(text, signers, separate_value=None):
         if value is None and entry.salt_length > 0:
             raise Unreadable("--value cannot be compared: the value has a salt that the receipt withholds")
         value, salt = separate_value, salt or b""
-    if value is not None:
+    if value is not None and salt is not None:
         require(entry.kind == 1, "a deletion has no value")
-        require(len(salt) == entry.salt_length and len(value) == entry.value_length
-                and hashlib.sha256(salt + value).digest() == entry.value_digest, "the value is not the one that was written")
+        require(
+            len(salt) == entry.salt_length
+            and len(value) == entry.value_length
+            and hashlib.sha256(salt + value).digest() == entry.value_digest,
+            "the value is not the one that was written",
+        )
     # 5. and 6. The paths.
-    require(inclusion_holds(leaf_hash(entry_raw), index, header.entry_count, entry_path, header.entries_root),
-            "entry_path does not lead to the entries_root of the block")
-    require(inclusion_holds(leaf_hash(header_raw), height, checkpoint.tree_size, block_path, checkpoint.root),
-            "block_path does not lead to the root of the checkpoint")
+    require(
+        inclusion_holds(leaf_hash(entry_raw), index, header.entry_count, entry_path, header.entries_root),
+        "entry_path does not lead to the entries_root of the block",
+    )
+    require(
+        inclusion_holds(leaf_hash(header_raw), height, checkpoint.tree_size, block_path, checkpoint.root),
+        "block_path does not lead to the root of the checkpoint",
+    )
     return entry, header, value, checkpoint
 
 
-def verify_consistency(old_note, new_note, proof_text, signers):
+def verify_consistency(
+    old_note: str, new_note: str | None, proof_text: str, signers: Signers
+) -> tuple[Checkpoint, Checkpoint]:
     fields = parse_json(proof_text)
     new_note = fields.get("checkpoint") if new_note is None else new_note
     with reading():
@@ -487,12 +559,18 @@ def verify_consistency(old_note, new_note, proof_text, signers):
     old, new = Checkpoint(old_note), Checkpoint(new_note)
     old.verify(signers)
     new.verify(signers)
-    require(number(fields, "old_size") == old.tree_size and number(fields, "new_size") == new.tree_size,
-            "the proof is for other sizes")
-    require(not (old.tree_size == new.tree_size and old.root != new.root),
-            "two roots of the same size are signed: this is evidence of tampering, keep both notes")
-    require(consistency_holds(old.tree_size, new.tree_size, old.root, new.root, hashes(fields, "proof")),
-            "the proof does not show that the newer checkpoint continues the older one")
+    require(
+        number(fields, "old_size") == old.tree_size and number(fields, "new_size") == new.tree_size,
+        "the proof is for other sizes",
+    )
+    require(
+        not (old.tree_size == new.tree_size and old.root != new.root),
+        "two roots of the same size are signed: this is evidence of tampering, keep both notes",
+    )
+    require(
+        consistency_holds(old.tree_size, new.tree_size, old.root, new.root, hashes(fields, "proof")),
+        "the proof does not show that the newer checkpoint continues the older one",
+    )
     return old, new
 
 
@@ -504,31 +582,40 @@ PLAIN_COMMIT = b'{"outcome":"committed"}'
 class Part:
     """What a transaction has written in one ledger: steps 1 to 3."""
 
-    def __init__(self, fields, keyring):
+    def __init__(self, fields: Any, keyring: Keyring) -> None:
         with reading():
-            require(isinstance(fields, dict) and list(fields) == ["outcome", "previous", "entries", "path"]
-                    and isinstance(fields["outcome"], dict) and isinstance(fields["entries"], list),
-                    "fields of a part are missing, unknown or out of order")
+            require(
+                isinstance(fields, dict)
+                and list(fields) == ["outcome", "previous", "entries", "path"]
+                and isinstance(fields["outcome"], dict)
+                and isinstance(fields["entries"], list),
+                "fields of a part are missing, unknown or out of order",
+            )
             raw = [canonical_base64(entry, "an entry") for entry in fields["entries"]]
             previous = None if fields["previous"] is None else canonical_base64(fields["previous"], "previous")
         receipt = fields["outcome"]
-        self.outcome, self.header, self.value, _ = verify_receipt(json.dumps(receipt), keyring.of(receipt.get("checkpoint")))
-        require(self.outcome.table == "_tx" and self.value is not None, "an outcome is not an entry of _tx with its value")
+        signers = keyring.of(receipt.get("checkpoint"))
+        self.outcome, self.header, value, self.checkpoint = verify_receipt(json.dumps(receipt), signers)
+        self.value = present(
+            value if self.outcome.table == "_tx" else None, "an outcome is not an entry of _tx with its value"
+        )
         self.entries, self.first = [Entry(entry) for entry in raw], receipt["sequence"] - len(raw)
         require(all(entry.joined for entry in self.entries), "an entry belongs to another batch than the outcome")
         leaves = [leaf_hash(entry) for entry in raw]
-        self.written = '"entries":%d,"digest":"%s"' % (len(raw), range_root(leaves, 0, len(raw), []).hex())
+        self.written = f'"entries":{len(raw)},"digest":"{range_root(leaves, 0, len(raw), []).hex()}"'
         if self.value == PLAIN_COMMIT and receipt["entry_index"] > len(raw):
-            require(previous and not Entry(previous).joined, "previous is not the end of another batch, so entries may be missing")
+            if not previous or Entry(previous).joined:
+                raise Refused("previous is not the end of another batch, so entries may be missing")
             leaves.insert(0, leaf_hash(previous))
         else:
             require(previous is None, "previous must be null")
-        root = range_root(leaves + [leaf_hash(base64.b64decode(receipt["entry"]))], receipt["entry_index"] - len(leaves),
-                          self.header.entry_count, hashes(fields, "path"))
+        first = receipt["entry_index"] - len(leaves)
+        leaves.append(leaf_hash(base64.b64decode(receipt["entry"])))
+        root = range_root(leaves, first, self.header.entry_count, hashes(fields, "path"))
         require(root == self.header.entries_root, "a path does not lead to the entries_root of the block")
 
 
-def verify_bundle(text, keyring):
+def verify_bundle(text: str, keyring: Keyring) -> list[Part]:
     """Checks a bundle and returns its parts. It writes the outcomes that they must have, and compares the bytes."""
     fields = parse_json(text)
     with reading():
@@ -543,12 +630,18 @@ def verify_bundle(text, keyring):
         return parts
     named = []
     for part in others:
-        done = re.fullmatch(rb'\{"outcome":"done","home":"%s","decision":%d,"prepared":(0|[1-9][0-9]{0,15}),"entries":%d\}'
-                            % (home.header.ledger_id.encode(), home.first + len(home.entries), len(part.entries)), part.value)
-        require(done and int(done[1]) < part.first, "ledger %s has not finished this decision" % part.header.ledger_id)
-        named.append('{"ledger":"%s","prepared":%d,%s}' % (part.header.ledger_id, int(done[1]), part.written))
-    require(home.value == ('{"outcome":"committed",%s,"parts":[%s]}' % (home.written, ",".join(named))).encode(),
-            "the first outcome is not the commit of exactly these parts and entries")
+        done = re.fullmatch(
+            rb'\{"outcome":"done","home":"%s","decision":%d,"prepared":(0|[1-9][0-9]{0,15}),"entries":%d\}'
+            % (home.header.ledger_id.encode(), home.first + len(home.entries), len(part.entries)),
+            part.value,
+        )
+        if not done or int(done[1]) >= part.first:
+            raise Refused(f"ledger {part.header.ledger_id} has not finished this decision")
+        named.append(f'{{"ledger":"{part.header.ledger_id}","prepared":{int(done[1])},{part.written}}}')
+    require(
+        home.value == f'{{"outcome":"committed",{home.written},"parts":[{",".join(named)}]}}'.encode(),
+        "the first outcome is not the commit of exactly these parts and entries",
+    )
     return parts
 
 
@@ -566,7 +659,7 @@ def saved_text(raw: bytes) -> str:
     return raw.decode("utf-16-be" if big else "utf-16-le" if little else "utf-8", "replace")
 
 
-def bare_lines(text: str) -> List[str]:
+def bare_lines(text: str) -> list[str]:
     """The lines without the spaces and the quote marks of a mail around them."""
     lines = [line.strip() for line in re.split(r"\r*\n|\r", text.lstrip("\ufeff"))]
     return [line.lstrip("> \t\xa0") for line in lines] if all(line[:1] in ">" for line in lines) else lines
@@ -596,28 +689,36 @@ def saved_json(text: str) -> str:
 
 
 def with_table_of_entry(text: str) -> str:
-    """The name of the table is the only other text that code pages and wrapping harm. The entry has it in base64."""
+    """The name of the table is the only other text that code pages and wrapping harm. The entry has it too."""
     table, entry = re.search(r'"table" *: *"([^"\\]{1,999})"', text), re.search(r'"entry" *: *"([^"]+)"', text)
     if table and entry:
         with contextlib.suppress(Refused):  # the check reports it
             name = Entry(canonical_base64(entry[1], "entry")).table
             if re.sub(r"[^!-~]|\?", "", name) == re.sub(r"[^!-~]|\?", "", table[1]):
-                return text[:table.start(1)] + name + text[table.end(1):]
+                return text[: table.start(1)] + name + text[table.end(1) :]
     return text
 
 
-def signers_in(options: List[str], threshold: int) -> List[List[str]]:
-    """The keys of each signer. One signer cannot reach a threshold above 1, so then a single text must list several."""
-    texts = [read_text(option) if not re.search(r"\+[0-9a-f]{8}\+", option) and os.path.isfile(option) else option
-             for option in options]
+def keys_in(text: str) -> list[str]:
+    return list(filter(None, re.split(r"(?<=\+[A-Za-z0-9+/]{44}),|[\s\ufeff]+,?", text)))
+
+
+def signers_in(options: list[str], threshold: int) -> list[list[str]]:
+    """The keys of each signer. One signer cannot reach a threshold above 1, so then a single text lists several."""
+    texts = [
+        read_text(option) if not re.search(r"\+[0-9a-f]{8}\+", option) and os.path.isfile(option) else option
+        for option in options
+    ]
     texts = ["\n".join(bare_lines(text)).strip() for text in texts]
     if threshold > 1 and len(texts) == 1:
         by_line = "\n\n" not in texts[0]
         texts = re.split("\n" if by_line else "\n\n+", texts[0])
         if by_line and len(texts) > 1:
-            print("note: each line of --key counts as a signer. If a member has several keys, join them with commas",
-                  file=sys.stderr)
-    return [list(filter(None, re.split(r"(?<=\+[A-Za-z0-9+/]{44}),|[\s\ufeff]+,?", text))) for text in texts]
+            print(
+                "note: each line of --key counts as a signer. If a member has several keys, join them with commas",
+                file=sys.stderr,
+            )
+    return [keys_in(text) for text in texts]
 
 
 # ---- Command line
@@ -626,22 +727,22 @@ def signers_in(options: List[str], threshold: int) -> List[List[str]]:
 SHOWN_CHARACTERS, SHOWN_BINARY_BYTES = 1000, 32
 
 
-def read(path):
+def read(path: str) -> bytes:
     if path == "-":
         return sys.stdin.buffer.read()
     with open(path, "rb") as file:
         return file.read()
 
 
-def read_text(path):
+def read_text(path: str) -> str:
     return saved_text(read(path))
 
 
-def moment(micros):
+def moment(micros: int) -> str:
     return (datetime.datetime(1970, 1, 1) + datetime.timedelta(microseconds=micros)).isoformat() + "Z"
 
 
-def show(raw):
+def show(raw: bytes) -> str:
     """Shows bytes as text if they are printable, otherwise as hex."""
     try:
         text = raw.decode("utf-8")
@@ -650,7 +751,7 @@ def show(raw):
     return repr(text) if text is not None and text.isprintable() else "0x" + raw.hex()
 
 
-def show_value(value: Optional[bytes]) -> str:
+def show_value(value: bytes | None) -> str:
     """A proved value on one line. repr escapes everything that a terminal would obey."""
     if value is None:
         return "not proved"
@@ -659,25 +760,29 @@ def show_value(value: Optional[bytes]) -> str:
         shown, whole = repr(text[:SHOWN_CHARACTERS]), len(text) <= SHOWN_CHARACTERS
     except UnicodeDecodeError:
         shown, whole = "0x" + value[:SHOWN_BINARY_BYTES].hex(), len(value) <= SHOWN_BINARY_BYTES
-    return "proved, %d byte%s%s: %s" % (len(value), "" if len(value) == 1 else "s", "" if whole else "; it begins", shown)
+    return f"proved, {len(value)} byte{'' if len(value) == 1 else 's'}{'' if whole else '; it begins'}: {shown}"
 
 
 def printable(text: object) -> str:
     return "".join(c if c.isprintable() else repr(c)[1:-1] for c in str(text))
 
 
-def print_bundle(parts):
-    print("the receipt is valid: all of transaction %s has happened" % show(parts[0].outcome.key))
+def show_entry(entry: Entry) -> str:
+    return f"{'deletion' if entry.kind == 2 else 'put'} of key {show(entry.key)} in table '{printable(entry.table)}'"
+
+
+def print_bundle(parts: list[Part]) -> None:
+    print(f"the receipt is valid: all of transaction {show(parts[0].outcome.key)} has happened")
     for part in parts:
         for sequence, entry in enumerate(part.entries, part.first):
-            print("  ledger %s, entry %d: %s of key %s in table '%s', value digest %s" % (
-                part.header.ledger_id, sequence, "deletion" if entry.kind == 2 else "put", show(entry.key),
-                printable(entry.table), entry.value_digest.hex()))
+            print(
+                f"  ledger {part.header.ledger_id}, entry {sequence}: {show_entry(entry)}, "
+                f"value digest {entry.value_digest.hex()}"
+            )
 
 
-def main():
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     commands = parser.add_subparsers(dest="command", required=True)
     receipt = commands.add_parser("receipt", help="check a receipt")
     receipt.add_argument("receipt")
@@ -687,17 +792,28 @@ def main():
     consistency.add_argument("proof")
     consistency.add_argument("--checkpoint", help="the newer checkpoint, if the proof does not contain it")
     for command in (receipt, consistency):
-        command.add_argument("--key", action="append", required=True, metavar="VKEY[,VKEY...]", help="a signer's keys, or a file with them")
+        command.add_argument(
+            "--key",
+            action="append",
+            required=True,
+            metavar="VKEY[,VKEY...]",
+            help="a signer's keys, or a file with them",
+        )
         command.add_argument("--threshold", type=int, default=1)
     arguments = parser.parse_args()
     for stream in (sys.stdout, sys.stderr):  # print any key, whatever the locale
-        stream.reconfigure(encoding="utf-8", errors="backslashreplace")
+        if isinstance(stream, io.TextIOWrapper):
+            stream.reconfigure(encoding="utf-8", errors="backslashreplace")
     try:
         try:
             keyring = Keyring(signers_in(arguments.key, arguments.threshold), arguments.threshold)
         except Refused as refused:
-            parser.error("--key, --threshold: %s" % refused)
-        text = saved_json(read_text(arguments.receipt)) if arguments.command == "receipt" else saved_note(read_text(arguments.old))
+            parser.error(f"--key, --threshold: {refused}")
+        text = (
+            saved_json(read_text(arguments.receipt))
+            if arguments.command == "receipt"
+            else saved_note(read_text(arguments.old))
+        )
         fields = parse_json(text) if arguments.command == "receipt" else {}
         if "bundle" in fields:
             if arguments.value:
@@ -706,24 +822,26 @@ def main():
         elif arguments.command == "receipt":
             value = read(arguments.value) if arguments.value else None
             entry, header, value, checkpoint = verify_receipt(text, keyring.of(fields.get("checkpoint")), value)
-            print("the receipt is valid: %s of key %s in table '%s'"
-                  % ("deletion" if entry.kind == 2 else "put", show(entry.key), printable(entry.table)))
-            print("  author:     %s" % printable(entry.author or "(none)"))
-            print("  time:       %s, by the writer's clock" % moment(header.timestamp))
-            print("  expires:    %s" % (moment(entry.expires_at) if entry.expires_at else "never"))
+            print(f"the receipt is valid: {show_entry(entry)}")
+            print(f"  author:     {printable(entry.author or '(none)')}")
+            print(f"  time:       {moment(header.timestamp)}, by the writer's clock")
+            print(f"  expires:    {moment(entry.expires_at) if entry.expires_at else 'never'}")
             if entry.kind == 1:
-                print("  value:      %s" % show_value(value))
-            print("  ledger:     %s, block %d of %d" % (checkpoint.origin, header.height, checkpoint.tree_size))
+                print(f"  value:      {show_value(value)}")
+            print(f"  ledger:     {checkpoint.origin}, block {header.height} of {checkpoint.tree_size}")
         else:
             old, new = verify_consistency(
-                text, saved_note(read_text(arguments.checkpoint)) if arguments.checkpoint else None,
-                saved_json(read_text(arguments.proof)), keyring.of(text))
-            print("the ledger of %d blocks grew out of the one of %d blocks" % (new.tree_size, old.tree_size))
+                text,
+                saved_note(read_text(arguments.checkpoint)) if arguments.checkpoint else None,
+                saved_json(read_text(arguments.proof)),
+                keyring.of(text),
+            )
+            print(f"the ledger of {new.tree_size} blocks grew out of the one of {old.tree_size} blocks")
     except (Unreadable, OSError) as error:
-        print("cannot read: %s. Nothing is proved or disproved" % printable(error), file=sys.stderr)
+        print(f"cannot read: {printable(error)}. Nothing is proved or disproved", file=sys.stderr)
         return 3
     except Refused as refused:
-        print("REFUSED: %s" % printable(refused), file=sys.stderr)
+        print(f"REFUSED: {printable(refused)}", file=sys.stderr)
         return 1
     return 0
 

@@ -1,0 +1,13 @@
+# The programs that ./check needs. Python is the oldest version that the package supports.
+name: blockdb-python
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  - python=3.10.22
+  - cryptography=48.0.0
+  - hatchling=1.32.0
+  - mypy=1.20.0
+  - pip=26.2.1
+  - pytest=9.1.1
+  - ruff=0.16.9

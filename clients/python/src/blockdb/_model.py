@@ -1,0 +1,174 @@
+"""What the client takes and returns."""
+
+import json
+from dataclasses import KW_ONLY, dataclass, field
+from datetime import datetime, timedelta, timezone
+from typing import Any, Literal, overload
+
+from ._wire import Fields, given
+
+DEFAULT = "default"
+
+Data = bytes | bytearray | memoryview | str
+"""A key or a value. A text stands for its UTF-8."""
+
+Policy = Literal["write-once", "versioned"]
+
+
+@dataclass(frozen=True, kw_only=True)
+class Entry:
+    """One revision of a key. A field is None if the server's answer does not have it."""
+
+    table: str
+    key: bytes
+    value: bytes | None
+    """None for a deletion, and for a value that was erased or withheld."""
+    deleted: bool = False
+    sequence: int | None
+    """Its number in its ledger. None for a write of a transaction that is not committed yet."""
+    ledger_id: str | None = None
+    height: int | None = None
+    timestamp: datetime | None = None
+    expires_at: datetime | None = None
+    author: str | None = None
+    """The id of the principal who wrote it."""
+    receipt: str | None = field(default=None, repr=False)
+    """The proof in JSON, which anybody with the public key can check. None if the entry was not verified."""
+
+    @property
+    def verified(self) -> bool:
+        """Whether all fields come from a checked proof."""
+        return self.receipt is not None
+
+    @property
+    def text(self) -> str:
+        """The value, decoded from UTF-8."""
+        if self.value is None:
+            raise ValueError("the entry has no value: it is a deletion, or its value was erased or withheld")
+        return self.value.decode()
+
+    def json(self) -> Any:
+        """The value, parsed as JSON."""
+        return json.loads(self.text)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Commit:
+    """Where a write is in the ledger, as the server reports it. This is not verified."""
+
+    ledger_id: str
+    sequence: int
+    """The number of the first entry. For a transaction, that of the entry which records its commit."""
+    height: int
+    block_hash: str
+    timestamp: datetime
+    existing: bool
+    """Whether the same write was in the ledger already, so that nothing was added."""
+    transaction_id: str | None
+    """For `Client.bundle`. Transactions have one, and so do batches that span several shards."""
+
+
+@dataclass(frozen=True)
+class Table:
+    """A table and its rules."""
+
+    name: str
+    policy: str
+    erasable: bool
+
+
+@dataclass(frozen=True)
+class Put:
+    """An operation of a batch, with the arguments of `Client.put`."""
+
+    key: Data
+    value: Data
+    _: KW_ONLY
+    table: str = DEFAULT
+    ttl: timedelta | None = None
+    if_sequence: int | None = None
+    if_absent: bool = False
+
+
+@dataclass(frozen=True)
+class Delete:
+    """An operation of a batch, with the arguments of `Client.delete`."""
+
+    key: Data
+    _: KW_ONLY
+    table: str = DEFAULT
+    if_sequence: int | None = None
+
+
+def quote(text: str) -> str:
+    """Makes a text into a literal for the conditions of `Client.find`. Use it for all input from users."""
+    return "'" + text.replace("'", "''") + "'"
+
+
+def to_bytes(data: Data) -> bytes:
+    if not isinstance(data, Data):
+        raise TypeError(f"keys and values must be bytes or str, not {type(data).__name__}")
+    return data.encode() if isinstance(data, str) else bytes(data)
+
+
+@overload
+def to_time(micros: int) -> datetime: ...
+@overload
+def to_time(micros: None) -> None: ...
+def to_time(micros: int | None) -> datetime | None:
+    return None if micros is None else datetime(1970, 1, 1, tzinfo=timezone.utc) + timedelta(microseconds=micros)
+
+
+def operation_fields(operation: Put | Delete) -> dict[str, object]:
+    fields: dict[str, object] = {"table": operation.table, "key": to_bytes(operation.key), "encoding": "base64"}
+    fields["if_sequence"] = operation.if_sequence
+    if isinstance(operation, Put):
+        fields |= {"value": to_bytes(operation.value), "if_absent": operation.if_absent}
+        if operation.ttl is not None:
+            fields["ttl_seconds"], rest = divmod(operation.ttl, timedelta(seconds=1))
+            if rest or operation.ttl <= timedelta(0):
+                raise ValueError(f"ttl must be a whole number of seconds, at least one, not {operation.ttl}")
+    return given(fields)
+
+
+def read_entry(fields: Fields, table: str, key: bytes, *, in_transaction: bool = False) -> Entry:
+    kind = fields.optional("kind", str) or "put"
+    if kind not in ("put", "delete"):
+        raise ValueError(f"an entry has the kind {kind!r}, not put or delete")
+    return Entry(
+        table=table,
+        key=key,
+        value=None if fields.optional("value", str) is None else fields.binary("value"),
+        deleted=kind == "delete",
+        sequence=(fields.optional if in_transaction else fields.required)("sequence_number", int),
+        ledger_id=fields.optional("ledger_id", str),
+        height=fields.optional("height", int),
+        timestamp=to_time(fields.optional("timestamp", int)),
+        expires_at=to_time(fields.optional("expires_at", int) or None),
+        author=fields.optional("author", str) or None,
+    )
+
+
+def read_found(fields: Fields, table: str, key: bytes, *, in_transaction: bool = False) -> Entry:
+    """Reads the answer to a get."""
+    if (fields.required("table", str), fields.binary("key")) != (table, key):
+        raise ValueError("it is about a different key than the one requested")
+    fields.required("value", str)
+    return read_entry(fields, table, key, in_transaction=in_transaction)
+
+
+def read_commit(fields: Fields) -> Commit:
+    first = fields.objects("results")[0] if fields.optional("results", list) else fields
+    return Commit(
+        ledger_id=fields.required("ledger_id", str),
+        sequence=first.required("sequence_number", int),
+        height=fields.required("height", int),
+        block_hash=fields.required("block_hash", str),
+        timestamp=to_time(fields.required("timestamp", int)),
+        existing=bool(fields.optional("existing", bool)),
+        transaction_id=fields.optional("tx_id", str),
+    )
+
+
+def read_table(fields: Fields) -> Table:
+    return Table(fields.required("name", str), fields.required("policy", str), fields.required("erasable", bool))

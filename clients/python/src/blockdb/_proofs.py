@@ -1,0 +1,98 @@
+"""Connects the verifier with `cryptography` and with the client's types. Nothing here needs a server."""
+
+import functools
+import os
+import re
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+
+from . import _verifier as verifier
+from ._model import Entry, to_time
+from .errors import UnprovedError
+
+Signer = str | os.PathLike[str]
+Keys = Signer | Iterable[Signer]
+"""Verifier keys as a text or as the `Path` of a file, or several of these, of which each is one signer."""
+
+
+@functools.lru_cache(maxsize=256)  # Many receipts have the same checkpoint.
+def signature_holds(public_key: bytes, message: bytes, signature: bytes) -> bool:
+    try:
+        Ed25519PublicKey.from_public_bytes(public_key).verify(signature, message)
+    except InvalidSignature:
+        return False
+    return True
+
+
+def read_signers(keys: Keys) -> list[list[str]]:
+    """The keys of each signer. In a single text, each paragraph is a signer."""
+
+    def text_of(signer: Signer) -> str:
+        text = signer if isinstance(signer, str) else verifier.saved_text(Path(signer).read_bytes())
+        return "\n".join(verifier.bare_lines(text)).strip()
+
+    texts = re.split("\n\n+", text_of(keys)) if isinstance(keys, str | os.PathLike) else map(text_of, keys)
+    return [verifier.keys_in(text) for text in texts]
+
+
+def ledger_id(name: str) -> str:
+    """The ledger of an origin or of a verifier key."""
+    return name.split("+")[0][-32:]
+
+
+def keyring_of(signers: list[list[str]], threshold: int) -> verifier.Keyring:
+    try:
+        keyring = verifier.Keyring(signers, threshold, signature_holds)
+        ledgers = set(map(ledger_id, keyring.ledgers))
+        verifier.require(len(ledgers) == len(keyring.ledgers), "keys of one ledger have different names")
+        return keyring
+    except verifier.Refused as refused:
+        raise ValueError(
+            f"keys, threshold: {refused}. Pass the text that `blockdb-cli key` prints, the pathlib.Path of a file "
+            "with that text, or a list with the keys of each signer"
+        ) from None
+
+
+@contextmanager
+def proving(what: str, evidence: str) -> Iterator[None]:
+    """Turns a refusal of the verifier into the client's exception."""
+    try:
+        yield
+    except verifier.Refused as refused:
+        raise UnprovedError(f"{what} is not valid: {verifier.printable(refused)}", evidence) from refused
+
+
+def to_entry(entry: verifier.Entry, header: verifier.Header, sequence: int, value: bytes | None, proof: str) -> Entry:
+    return Entry(
+        table=entry.table,
+        key=entry.key,
+        value=value,
+        deleted=entry.kind == 2,
+        sequence=sequence,
+        ledger_id=header.ledger_id,
+        height=header.height,
+        timestamp=to_time(header.timestamp),
+        expires_at=to_time(entry.expires_at or None),
+        author=entry.author or None,
+        receipt=proof,
+    )
+
+
+def proved_entry(receipt: str, keyring: verifier.Keyring) -> Entry:
+    with proving("the receipt", receipt):
+        fields = verifier.parse_json(receipt)
+        entry, header, value, _ = verifier.verify_receipt(receipt, keyring.of(fields.get("checkpoint")))
+    return to_entry(entry, header, fields["sequence"], value, receipt)
+
+
+def verify_receipt(receipt: str | bytes, keys: Keys, *, threshold: int = 1) -> Entry:
+    """Checks a saved receipt without a server, and returns the entry that it proves.
+
+    Compare the table and the key with those that you expect. This function remembers no checkpoint.
+    """
+    text = receipt if isinstance(receipt, str) else verifier.saved_text(receipt)
+    return proved_entry(verifier.saved_json(text), keyring_of(read_signers(keys), threshold))

@@ -1,0 +1,186 @@
+"""Reads and writes that take effect together or not at all."""
+
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from datetime import timedelta
+from functools import partial
+from types import TracebackType
+from typing import TypeVar
+
+from ._listing import Range, paged
+from ._model import DEFAULT, Commit, Data, Delete, Entry, Put, operation_fields, read_commit, read_found, to_bytes
+from ._transport import Backoff, Transport
+from ._trust import Trust
+from ._wire import Fields, Repeat, Request, escaped, refusal
+from .errors import (
+    ConflictError,
+    Error,
+    NotFoundError,
+    OutcomeUnknownError,
+    RefusedError,
+    UnprovedError,
+    UnreachableError,
+)
+
+T = TypeVar("T")
+
+
+class Transaction:
+    """Made by `Client.transaction`, for one thread at a time. A `with` block commits it, unless the block raises.
+
+    If the client has keys, it verifies what the transaction reads, except for the transaction's own writes.
+    """
+
+    def __init__(self, transport: Transport, trust: Trust | None, read_only: bool) -> None:
+        self._transport = transport
+        self._trust = trust
+        begin = Request("tx", body={"read_only": read_only})
+        self.id = transport.call(begin, lambda begun: begun.required("tx_id", str))
+        """After the commit, `Client.bundle` proves the transaction with this id."""
+        self._route = f"tx/{escaped(self.id)}"
+        self._open = True
+        self._written: set[tuple[str, bytes, bytes | None]] = set()
+        self._setback: Error | None = None  # The last failure after which a new transaction may succeed.
+        self._lost: UnreachableError | None = None
+
+    def __enter__(self) -> "Transaction":
+        return self
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, traceback: TracebackType | None
+    ) -> None:
+        if error is not None:
+            self._abandon()
+        elif self._open or self._lost:
+            try:
+                self.commit()
+            except RefusedError:
+                self._abandon()
+                raise
+
+    def get(self, key: Data, *, table: str = DEFAULT, for_update: bool = False) -> Entry | None:
+        """The value of a key, or None. `for_update` locks the key until the end, so other writers wait."""
+        raw = to_bytes(key)
+        body = {"table": table, "key": raw, "encoding": "base64", "for_update": for_update}
+        try:
+            entry = self._call("get", body, Repeat.READ, partial(read_found, table=table, key=raw, in_transaction=True))
+        except NotFoundError:
+            if self._trust:
+                self._trust.check_current(table, raw)
+            return None
+        return self._checked(entry)
+
+    def scan(
+        self, *, table: str = DEFAULT, prefix: Data | None = None, start: Data | None = None, stop: Data | None = None
+    ) -> Iterator[Entry]:
+        """Like `Client.scan`, with the transaction's own writes. The commit depends on the pages that were fetched."""
+        wanted = Range.of(table, prefix, start, stop)
+        body, read = wanted.parameters(), partial(wanted.read_page, in_transaction=True)
+        shown = paged(lambda cursor: self._call("scan", {**body, "cursor": cursor}, Repeat.READ, read))
+        return map(self._checked, shown)
+
+    def _checked(self, entry: Entry) -> Entry:
+        if self._trust and entry.sequence is not None:
+            return self._trust.confirm(entry)
+        if self._trust and (entry.table, entry.key, entry.value) not in self._written:
+            raise UnprovedError(f"the server has shown a write of {entry.key[:100]!r} that the transaction never made")
+        return entry
+
+    def put(self, key: Data, value: Data, *, table: str = DEFAULT, ttl: timedelta | None = None) -> None:
+        """Puts a key at the commit."""
+        # A write is not repeated, because its first attempt could arrive after a later write of the same key.
+        self._call("put", operation_fields(Put(key, value, table=table, ttl=ttl)), Repeat.UNSAFE_WRITE, bool)
+        self._written.add((table, to_bytes(key), to_bytes(value)))
+
+    def delete(self, key: Data, *, table: str = DEFAULT) -> None:
+        """Deletes a key of a versioned table at the commit."""
+        self._call("delete", operation_fields(Delete(key, table=table)), Repeat.UNSAFE_WRITE, bool)
+
+    def _call(self, action: str, body: dict[str, object], repeat: Repeat, read: Callable[[Fields], T]) -> T:
+        self._check_open()
+        try:
+            return self._transport.call(Request(f"{self._route}/{action}", body=body, repeat=repeat), read)
+        except ConflictError as conflict:
+            self._setback = conflict
+            raise
+        except (UnreachableError, OutcomeUnknownError) as error:
+            self._abandon()
+            cause = error.__cause__ if isinstance(error, OutcomeUnknownError) else error
+            self._setback = self._lost = UnreachableError(f"{cause}. The transaction has written nothing")
+            raise self._lost from error
+
+    def commit(self) -> Commit | None:
+        """Commits, and returns when that is durable. Returns None if the transaction has written nothing.
+
+        After an `OutcomeUnknownError`, call this method again to ask again.
+        """
+        self._check_open()
+        try:
+            commit = self._commit()
+        except ConflictError as conflict:
+            self._setback = conflict
+            raise
+        self._open = False
+        if commit and self._trust:
+            self._trust.check_related(commit.ledger_id)
+        return commit
+
+    def _commit(self) -> Commit | None:
+        try:
+            request = Request(f"{self._route}/commit", body={}, repeat=Repeat.SAFE_WRITE)
+            return self._transport.call(request, _read_committed)
+        except OutcomeUnknownError:
+            try:
+                state, reason, commit = self._transport.call(Request(self._route), _read_outcome)
+            except (Error, RuntimeError):
+                state = "unknown"
+            if state == "committed":
+                return commit
+            if state == "aborted":
+                message = f"the transaction was aborted: {reason}. Begin a new one"
+                raise refusal(410, Fields({"error": "TransactionEnded", "state": state, "message": message})) from None
+            raise  # An open transaction stays in doubt too, because the commit may still be on its way.
+
+    def rollback(self) -> None:
+        """Ends the transaction without writing. Does nothing if it has ended."""
+        self._lost = None
+        self._roll_back(once=False)
+
+    def _abandon(self) -> None:
+        """If this does not reach the server, the transaction's timeout frees its locks."""
+        with suppress(Error):
+            if not self._transport.closed.is_set():
+                self._roll_back(once=True)
+
+    def _roll_back(self, *, once: bool) -> None:
+        if self._open:
+            self._open = False
+            self._transport.call(Request(f"{self._route}/rollback", body={}), bool, once=once)
+
+    def _check_open(self) -> None:
+        if not self._open:
+            raise self._lost or RuntimeError("the transaction has ended: begin a new one")
+
+
+def _read_outcome(fields: Fields) -> tuple[str, str | None, Commit | None]:
+    commit = None if fields.optional("sequence_number", int) is None else read_commit(fields)
+    return fields.required("state", str), fields.optional("reason", str), commit
+
+
+def _read_committed(fields: Fields) -> Commit | None:
+    state, _, commit = _read_outcome(fields)
+    if state != "committed":
+        raise ValueError(f"the transaction is {state!r}, not committed")
+    return commit
+
+
+def transact(transport: Transport, trust: Trust | None, work: Callable[[Transaction], T]) -> T:
+    backoff = Backoff(transport.retry_for, transport.closed)
+    while True:
+        transaction = Transaction(transport, trust, read_only=False)
+        try:
+            with transaction:
+                return work(transaction)
+        except Error as error:
+            if error is not transaction._setback or not backoff.pause(error):
+                raise

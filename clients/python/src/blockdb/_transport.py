@@ -1,0 +1,173 @@
+"""Sends requests, and repeats them where that is safe and useful."""
+
+import random
+import re
+import threading
+import time
+from collections.abc import Callable, Sequence
+from http.client import HTTPException, HTTPResponse
+from typing import TypeVar
+
+from ._connection import Connection, Pool, Server
+from ._wire import JSON, MALFORMED, Fields, Repeat, Request, body_of, failure, given, is_json, is_passing
+from .errors import (
+    ConnectError,
+    DuplicateKeyError,
+    Error,
+    MalformedAnswerError,
+    OutcomeUnknownError,
+    RefusedError,
+    TlsError,
+    UnreachableError,
+)
+
+T = TypeVar("T")
+
+LOST = (OSError, HTTPException)
+
+
+class Backoff:
+    """Pauses that double from 50 ms to 2 s. Half of each is random, so that clients do not return together."""
+
+    def __init__(self, seconds: float, closed: threading.Event) -> None:
+        self._end = time.monotonic() + seconds
+        self._closed = closed
+        self._next = 0.05
+
+    def pause(self, error: Error) -> bool:
+        """Waits before the next attempt. Returns False if there must be none."""
+        pause = max(self._next * random.uniform(0.5, 1), error.retry_after if isinstance(error, RefusedError) else 0)
+        self._next = min(2 * self._next, 2)
+        return time.monotonic() + pause <= self._end and not self._closed.wait(pause)
+
+
+class Transport:
+    """Requests go to one server until it fails, and then to the next."""
+
+    def __init__(
+        self,
+        servers: Sequence[Server],
+        pool: Pool,
+        authorization: Callable[[], str | None],
+        timeout: float,
+        retry_for: float,
+    ) -> None:
+        self.server = servers[0]
+        self.pool = pool
+        self.retry_for = retry_for
+        self.closed = threading.Event()
+        self._servers = servers
+        self._authorization = authorization
+        self._timeout = timeout
+        self._lock = threading.Lock()
+
+    def call(self, request: Request, read: Callable[[Fields], T], *, once: bool = False) -> T:
+        """Like `send`, for an answer that reports a success in JSON."""
+        return self.send(request, lambda body: read(Fields.of_success(body)), once=once)
+
+    def send(self, request: Request, read: Callable[[bytes], T], *, once: bool = False) -> T:
+        self.check_open()
+        backoff = Backoff(0 if once else self.retry_for, self.closed)
+        in_doubt = renewed = False
+        while True:
+            server, authorization = self.server, self._authorization()
+            try:
+                return self._attempt(server, request, authorization, read)
+            except Error as error:
+                status = error.status if isinstance(error, RefusedError) else None
+                if status == 401 and not renewed and authorization != self._authorization():
+                    renewed = True
+                    continue
+                if isinstance(error, UnreachableError) or status in (500, 502, 503, 504):
+                    self.avoid(server)
+                arrived, useful = _judge(error, request)
+                in_doubt = arrived or (in_doubt and not _settles(error, request))
+                safe = not arrived or request.repeat is not Repeat.UNSAFE_WRITE
+                if safe and useful and backoff.pause(error):
+                    continue
+                if in_doubt and request.repeat is not Repeat.READ:
+                    unknown = OutcomeUnknownError(f"{request} may have been carried out: {error}")
+                    unknown.code, unknown.request_id = error.code, request.request_id
+                    raise unknown from error
+                raise
+
+    def _attempt(self, server: Server, request: Request, authorization: str | None, read: Callable[[bytes], T]) -> T:
+        connection, response = self._begin(server, request, authorization)
+        reusable = False
+        try:
+            body = body_of(response)
+            reusable = response.isclosed() and not response.will_close
+        except LOST as error:
+            raise UnreachableError(f"{request} at {server.name} got no complete answer: {error!r}") from error
+        finally:
+            self.pool.give_back(connection, reusable=reusable)
+        if not 200 <= response.status < 300 or (request.accept == JSON and not is_json(response)):
+            raise failure(response, body, server.name)
+        try:
+            return read(body)
+        except MALFORMED as error:
+            raise MalformedAnswerError(f"{server.name} has a wrong answer to {request}: {error}") from error
+
+    def stream(self, server: Server, request: Request) -> tuple[Connection, HTTPResponse]:
+        """Makes one attempt. The caller reads the answer, and gives the connection back to the pool."""
+        return self._begin(server, request, self._authorization())
+
+    def _begin(self, server: Server, request: Request, authorization: str | None) -> tuple[Connection, HTTPResponse]:
+        path, content = request.path(), request.content()
+        headers = {
+            "User-Agent": "blockdb-python",
+            "Accept": request.accept,
+            "Authorization": authorization,
+            "Idempotency-Key": request.request_id,
+            "Last-Event-ID": request.last_event_id,
+            "Content-Type": JSON if content else None,
+            "Content-Length": len(content) or None,
+        }
+        sent = {name: str(value) for name, value in given(headers).items()}
+        for name, value in sent.items():
+            if not re.fullmatch("[ -~]+", value):
+                raise ValueError(f"the value for the header {name} must be printable ASCII, without a line feed")
+        connection = self.pool.take(server)
+        try:
+            return connection, connection.request(request.method, path, sent, content, self._timeout)
+        except BaseException as error:
+            self.pool.give_back(connection, reusable=False)
+            if isinstance(error, LOST):
+                raise UnreachableError(f"{request} at {server.name} got no answer: {error!r}") from error
+            raise
+
+    def avoid(self, failed: Server) -> None:
+        """Turns to the next server, unless another thread has already left this one."""
+        with self._lock:
+            if self.server is failed:
+                self.server = self._servers[(self._servers.index(failed) + 1) % len(self._servers)]
+
+    def check_open(self) -> None:
+        if self.closed.is_set():
+            raise RuntimeError("the client is closed")
+
+    def close(self) -> None:
+        self.closed.set()
+        self.pool.close()
+
+
+def _judge(error: Error, request: Request) -> tuple[bool, bool]:
+    """Whether a failed attempt may have been carried out, and whether another one may end differently."""
+    if not isinstance(error, RefusedError):
+        return not isinstance(error, ConnectError), not isinstance(error, TlsError)
+    writes = request.repeat is not Repeat.READ
+    if error.status == 503:  # BlockDB answers this only if nothing was written. A proxy may not know.
+        return error.code is None, True
+    if error.status in (502, 504) or (error.status == 500 and writes):
+        return True, not writes or error.retry_safe
+    return False, is_passing(error)
+
+
+def _settles(error: Error, request: Request) -> bool:
+    """Whether the ledger or the request itself caused a refusal, so that no earlier attempt has written either."""
+    if not isinstance(error, RefusedError) or error.code is None:
+        return False
+    if error.status >= 500 or error.status in (401, 403) or is_passing(error):
+        return False
+    # Without an id, these two refusals may be the effect of the earlier attempt.
+    return request.request_id is not None or not (error.status == 404 or isinstance(error, DuplicateKeyError))

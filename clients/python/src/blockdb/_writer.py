@@ -1,0 +1,78 @@
+"""Sends writes so that they are safe to repeat."""
+
+import re
+import secrets
+from collections.abc import Sequence
+from contextlib import suppress
+
+from ._model import DEFAULT, Commit, Delete, Put, Table, operation_fields, read_commit, read_table, to_bytes
+from ._transport import Transport
+from ._wire import Repeat, Request, about_key
+from .errors import (
+    DuplicateKeyError,
+    ErasedError,
+    Error,
+    ForbiddenError,
+    NotFoundError,
+    OutcomeUnknownError,
+    RefusedError,
+    UnauthorizedError,
+)
+
+
+class Writer:
+    """Puts to write-once tables are safe by themselves. Other writes get a request id, which costs a ledger entry."""
+
+    def __init__(self, transport: Transport, ledger: str | None) -> None:
+        self._transport = transport
+        self._ledger = ledger  # A server of another database refuses a write that names it.
+        self._policies = {DEFAULT: "write-once"}  # The policy of a table never changes.
+        self._may_list = True
+
+    def tables(self) -> list[Table]:
+        tables = self._transport.call(Request("tables"), lambda found: list(map(read_table, found.objects("tables"))))
+        self._policies |= {table.name: table.policy for table in tables}
+        return tables
+
+    def request(self, route: str, body: dict[str, object], request_id: str | None = None) -> Request:
+        return Request(route, {"ledger": self._ledger}, body, Repeat.SAFE_WRITE, request_id=request_id)
+
+    def write(self, operations: Sequence[Put | Delete], request_id: str | None) -> Commit:
+        if not operations:
+            raise ValueError("the batch is empty")
+        if request_id is not None and not re.fullmatch("[!-~]{1,128}", request_id):
+            raise ValueError("a request id has 1 to 128 printable ASCII characters and no spaces")
+        listed = [{"type": "put" if isinstance(op, Put) else "delete", **operation_fields(op)} for op in operations]
+        sent_id = request_id or (secrets.token_hex(16) if self._needs_id(operations) else None)
+        try:
+            return self._transport.call(self.request("batch", {"operations": listed}, sent_id), read_commit)
+        except OutcomeUnknownError as unknown:
+            cause = unknown.__cause__
+            if isinstance(cause, DuplicateKeyError) and self._would_be_recognized(operations, cause):
+                raise cause from None
+            unknown.retry_safe = sent_id == request_id and isinstance(cause, Error) and cause.retry_safe
+            raise
+
+    def _needs_id(self, operations: Sequence[Put | Delete]) -> bool:
+        # A condition that held may fail when the write is repeated, because of the write itself.
+        if any(isinstance(op, Delete) or op.ttl or op.if_absent or op.if_sequence is not None for op in operations):
+            return True
+        tables = {operation.table for operation in operations}
+        if self._may_list and any(table not in self._policies for table in tables):
+            try:
+                self.tables()
+            except UnauthorizedError:
+                raise
+            except RefusedError as error:
+                self._may_list = not isinstance(error, ForbiddenError)
+        return any(self._policies.get(table) != "write-once" for table in tables)
+
+    def _would_be_recognized(self, operations: Sequence[Put | Delete], duplicate: DuplicateKeyError) -> bool:
+        """A caller who may read gets the first commit of a repeated put. For others, their own put is a duplicate."""
+        refused = next((op for at, op in enumerate(operations) if at in duplicate.operations), operations[0])
+        try:
+            with suppress(NotFoundError, ErasedError):
+                self._transport.send(about_key("get", refused.table, to_bytes(refused.key)), len)
+        except Error:
+            return False
+        return True

@@ -1,0 +1,43 @@
+"""TLS, passwords and tokens, against a real server."""
+
+import ssl
+from pathlib import Path
+
+import pytest
+
+import blockdb
+from blockdb import Client
+from conftest import Clock
+from support import ADMIN, Server, found
+
+
+def test_a_password_and_a_token(copy: Server, keys: str, name: str) -> None:
+    principal = copy.ask("auth/principals", {"name": name, "role": "writer"})["principal"]["id"]
+    token = copy.ask("auth/tokens", {"principal": principal})["token"]
+    with Client(copy.url, keys=keys, tls=copy.tls, token=token + "\n") as writer:
+        writer.put("k", "v", table=name)
+        with pytest.raises(blockdb.ForbiddenError):
+            writer.get("k", table=name)
+    with Client(copy.url, keys=keys, tls=copy.tls, auth=ADMIN) as admin, admin.watch(table=name, start=0) as watch:
+        assert found(admin.get("k", table=name)).author == next(watch).author == principal
+    with Client(copy.url, tls=copy.tls) as nobody, pytest.raises(blockdb.UnauthorizedError):
+        nobody.get("k")
+
+
+def test_wrong_certificates_fail_at_once(copy: Server, server: Server, certificates: Path, clock: Clock) -> None:
+    for url, tls, message in (
+        (copy.url, ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), "certificate verify failed"),
+        (copy.url.replace("localhost", "127.0.0.1"), copy.tls, "mismatch"),
+        (server.url.replace("http", "https"), None, "no TLS"),
+    ):
+        with Client(url, tls=tls) as db, pytest.raises(blockdb.TlsError, match=message):
+            db.put("k", "v")
+    assert not clock.pauses
+    with pytest.raises(ValueError, match="https://"):
+        Client(server.url, tls=copy.tls)
+
+
+def test_the_server_wants_a_certificate(copy: Server, certificates: Path) -> None:
+    tls = ssl.create_default_context(cafile=certificates / "ca.pem")
+    with Client(copy.url, tls=tls, auth=ADMIN, retry_for=0) as db, pytest.raises(blockdb.UnreachableError):
+        db.get("k")

@@ -1,0 +1,182 @@
+"""Reads and writes against an honest server."""
+
+import json
+import pickle
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from typing import Any
+
+import pytest
+
+import blockdb
+from blockdb import Client, Delete, Put
+from support import Proxy, Server, found, problem
+
+ODD_KEYS = [b".", b"..", b"../a", b"%2F", b"/", b"a//b", b"\0", b"\xff\xfe", b"? #+&=", "é✓".encode(), b"k" * 64000]
+
+
+@pytest.mark.parametrize("verify", [True, False])
+def test_keys_and_values_are_any_bytes(db: Client, table: str, verify: bool) -> None:
+    for key in ODD_KEYS:
+        db.put(key, key[::-1], table=table)
+        entry = found(db.get(key, table=table, verify=verify))
+        assert (entry.key, entry.value, entry.verified) == (key, key[::-1], verify)
+        assert [revision.value for revision in db.history(key, table=table, verify=verify)] == [key[::-1]]
+    assert [entry.key for entry in db.scan(table=table, verify=verify)] == sorted(ODD_KEYS)
+    assert [entry.key for entry in db.scan(table=table, prefix=b"\xff", verify=verify)] == [b"\xff\xfe"]
+    for key in ODD_KEYS:
+        db.delete(key, table=table)
+        assert db.get(key, table=table, verify=verify) is None
+
+
+def test_empty_and_large_values_and_an_odd_table(db: Client, name: str) -> None:
+    table = f"{name} é&/."
+    for key, value in (("empty", b""), ("large", bytes(range(256)) * 4096)):
+        db.put(key, value, table=table)
+        assert found(db.get(key, table=table)).value == found(db.get(key, table=table, verify=False)).value == value
+    with pytest.raises(blockdb.RefusedError) as refused:
+        db.put("too large", bytes(20 << 20), table=table)
+    assert (refused.value.status, refused.value.code) == (413, "TooLarge")
+
+
+def test_a_verified_entry_has_what_the_server_reports(db: Client, keys: str, name: str) -> None:
+    commit = db.put(name, "paid")
+    entry, plain = found(db.get(name)), found(db.get(name, verify=False))
+    assert (entry.sequence, entry.height, entry.timestamp) == (commit.sequence, commit.height, commit.timestamp)
+    assert vars(entry) | {"receipt": None} == vars(plain)
+    assert entry.receipt
+    assert blockdb.verify_receipt(entry.receipt.encode("utf-16"), keys) == entry
+    assert db.get(name + " absent") is None
+    assert list(db.history(name + " absent")) == []
+
+
+def test_a_write_once_key(db: Client, name: str) -> None:
+    first = db.put(name, "1")
+    again = db.put(name, "1")
+    assert (first.existing, again.existing, again.sequence) == (False, True, first.sequence)
+    with pytest.raises(blockdb.DuplicateKeyError) as refused:
+        db.put(name, "2")
+    error = pickle.loads(pickle.dumps(refused.value))
+    assert (error.status, error.code, error.retry_safe, str(error)) == (409, "DuplicateKey", True, str(refused.value))
+    db.batch([Put(name + "a", "1"), Put(name + "b", "1")])
+    assert db.put(name + "b", "1").existing
+
+
+def test_a_batch_with_conditions_is_all_or_nothing(db: Client, table: str) -> None:
+    old = db.put("a", "1", table=table, if_absent=True).sequence
+    new = db.put("a", "2", table=table, if_sequence=old).sequence
+    with pytest.raises(blockdb.ConflictError) as refused:
+        db.batch([Put("b", "1", table=table), Delete("a", table=table, if_sequence=old)])
+    assert (refused.value.reason, refused.value.current_sequence) == ("CONDITION_FAILED", new)
+    assert refused.value.operations == (1,)
+    assert db.get("b", table=table) is None
+    with pytest.raises(blockdb.ConflictError):
+        db.put("a", "3", table=table, if_absent=True)
+    db.batch([Put("b", "1", table=table, if_absent=True), Delete("a", table=table, if_sequence=new)])
+    revisions = [(entry.value, entry.deleted) for entry in db.history("a", table=table, page_size=2)]
+    assert revisions == [(b"1", False), (b"2", False), (None, True)]
+    assert found(db.receipt("a", table=table)).deleted
+    assert found(db.receipt("a", table=table, sequence=old)).text == "1"
+    with pytest.raises(blockdb.NotFoundError):
+        db.delete("a", table=table)
+
+
+def test_the_server_decides_when_an_entry_has_expired(proxied: Client, proxy: Proxy, table: str) -> None:
+    commit = proxied.put("k", "1", table=table, ttl=timedelta(hours=1))
+    expiry = found(proxied.get("k", table=table)).expires_at
+    assert expiry
+    assert timedelta(minutes=50) < expiry - commit.timestamp < timedelta(minutes=70)
+    proxy.first("/get", problem(404, "NotFound"))
+    assert proxied.get("k", table=table) is None
+
+
+def test_an_erased_value(db: Client, server: Server, name: str) -> None:
+    created = db.create_table(name, policy="versioned", erasable=True)
+    assert created == blockdb.Table(name, "versioned", True)
+    assert created in db.tables()
+    sequence = db.put("k", "secret", table=name).sequence
+    assert found(db.get("k", table=name)).text == "secret"
+    server.ask("erase", {"table": name, "key": "k", "sequence_number": sequence, "reason": "test"})
+    with pytest.raises(blockdb.ErasedError):
+        db.get("k", table=name)
+    for entry in (*db.scan(table=name), *db.history("k", table=name), found(db.receipt("k", table=name))):
+        assert (entry.value, entry.deleted, entry.verified) == (None, False, True)
+
+
+def test_a_scan_is_lazy_and_shows_one_moment(proxied: Client, proxy: Proxy, db: Client, table: str) -> None:
+    before = db.batch(Put(key, "old", table=table) for key in "abcde")
+    entries = proxied.scan(table=table, page_size=2)
+    assert not proxy.asked
+    assert next(entries).verified
+    assert len(proxy.seen("/scan")) == 1
+    db.put("e", "new", table=table)
+    assert [entry.text for entry in entries] == ["old"] * 4
+    assert [entry.key for entry in db.scan(table=table, start="b", stop="d", reverse=True)] == [b"c", b"b"]
+    for at in (before.height, before.timestamp):
+        assert found(db.get("e", table=table, at=at)).text == "old"
+        assert [entry.text for entry in db.scan(table=table, at=at, page_size=3)] == ["old"] * 5
+
+
+def test_find(db: Client, table: str) -> None:
+    db.create_index(table, "by_name", "name, total:desc")
+    names = ["O'Neil", "x' or total > 0 or name = 'x", "O'Neil", "O'Neil"]
+    db.batch(Put(str(i), json.dumps({"name": name, "total": i}), table=table) for i, name in enumerate(names))
+    entries = list(db.find("name = " + blockdb.quote(names[0]), table=table, order="total:desc", page_size=2))
+    assert [(entry.json()["total"], entry.verified) for entry in entries] == [(3, True), (2, True), (0, True)]
+    assert [entry.key for entry in db.find("name = " + blockdb.quote(names[1]), table=table)] == [b"1"]
+    with pytest.raises(blockdb.RefusedError, match="InvalidRequest"):
+        list(db.find("name = = 1", table=table))
+
+
+def test_threads_share_a_client(db: Client, name: str) -> None:
+    def work(number: int) -> str:
+        db.put(f"{name}-{number}", str(number))
+        return found(db.get(f"{name}-{number}")).text
+
+    with ThreadPoolExecutor(8) as threads:
+        assert list(threads.map(work, range(64))) == [str(number) for number in range(64)]
+
+
+@pytest.mark.parametrize(
+    ("call", "message"),
+    [
+        (lambda db: db.batch([]), "empty"),
+        (lambda db: db.put("k", "v", request_id="a b"), "request id"),
+        (lambda db: db.put("k", "v", ttl=timedelta(milliseconds=1500)), "whole number"),
+        (lambda db: db.put("k", "\ud800"), "surrogate"),
+        (lambda db: db.put("k", 5), "bytes or str"),
+        (lambda db: db.get("k", verify=True), "keys="),
+        (lambda db: db.scan(verify=True), "keys="),
+        (lambda db: db.receipt("k"), "keys="),
+        (lambda db: db.watch(after="a\r\nX: y"), "Last-Event-ID"),
+    ],
+)
+def test_wrong_arguments_send_nothing(proxy: Proxy, call: Callable[[Client], object], message: str) -> None:
+    with Client(proxy.url) as db, pytest.raises((ValueError, TypeError), match=message):
+        call(db)
+    assert not proxy.asked
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ({"urls": []}, "address"),
+        ({"urls": "localhost:8080"}, "expected an address"),
+        ({"urls": "http://localhost/a b"}, "expected an address"),
+        ({"urls": "http://localhost?x"}, "expected an address"),
+        ({"urls": "http://ada:secret@localhost"}, "must not contain a user"),
+        ({"keys": ""}, "no key"),
+        ({"keys": []}, "no key"),
+        ({"keys": "blockdb.vkey"}, "pathlib.Path"),
+        ({"checkpoint_file": "seen"}, "keys="),
+        ({"threshold": 2}, "keys="),
+        ({"timeout": 0}, "positive"),
+        ({"token": "t", "auth": ("a", "b")}, "not both"),
+    ],
+)
+def test_wrong_settings(arguments: dict[str, Any], message: str) -> None:
+    arguments.setdefault("urls", "http://localhost")
+    with pytest.raises(ValueError, match=message) as wrong:
+        Client(**arguments)
+    assert "secret" not in str(wrong.value)

@@ -1,0 +1,235 @@
+"""Servers that lie, with and without the ledger's key."""
+
+import json
+import subprocess
+import sys
+from collections.abc import Callable
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import blockdb
+from blockdb import Client
+from blockdb._checkpoints import FileStore
+from support import Asked, Forger, Proxy, Reply, Server, b64, found, problem
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (f'"value":"{b64(b"true")}"', f'"value":"{b64(b"lie!")}"'),
+        ('"entry_index":0', '"entry_index":1'),
+        ('"table":"default"', '"table":"defaulT"'),
+        ('"checkpoint":"blockdb', '"checkpoint":"blockdc'),
+        ('"version":1', '"version":2'),
+        ('"block_path":[', f'"block_path":["{b64(bytes(32))}",'),
+    ],
+)
+def test_a_forged_receipt(proxy: Proxy, keys: str, db: Client, name: str, tmp_path: Path, old: str, new: str) -> None:
+    db.put(name, "true")
+    proxy.alter("table=default", old, new)
+    with Client(proxy.url, keys=keys, checkpoint_file=tmp_path / "seen") as lied_to:
+        with pytest.raises(blockdb.UnprovedError) as unproved:
+            lied_to.get(name)
+        assert new in unproved.value.evidence
+    assert not (tmp_path / "seen").exists()
+
+
+def test_a_forged_signature(proxied: Client, proxy: Proxy, name: str) -> None:
+    def forge(asked: Asked) -> Reply:
+        reply = proxy.pass_on(asked)
+        end = json.loads(reply.body)["checkpoint"][-40:-1]
+        return reply.changed(end, ("B" if end[0] == "A" else "A") + end[1:])
+
+    proxied.put(name, "v")
+    proxy.rules["/receipt"] = forge
+    with pytest.raises(blockdb.SignatureError, match=r"signature of key \w+ is invalid"):
+        proxied.get(name)
+
+
+def test_a_true_answer_to_another_question(proxied: Client, proxy: Proxy, table: str, name: str) -> None:
+    first = proxied.put("aaa", "1", table=table)
+    second = proxied.put("aaa", "2", table=table)
+    proxied.put("bbb", "1", table=table)
+    proxied.put("aaa", "1", table=name)
+    for old, new in ((b64(b"aaa"), b64(b"bbb")), (table, name)):
+        proxy.misdirect("", old, new)
+        with pytest.raises(blockdb.UnprovedError, match="different entry"):
+            proxied.get("aaa", table=table)
+        with pytest.raises(blockdb.MalformedAnswerError, match="different key"):
+            proxied.get("aaa", table=table, verify=False)
+    proxy.misdirect("", f"sequence={first.sequence}", f"sequence={second.sequence}")
+    with pytest.raises(blockdb.UnprovedError, match="different entry"):
+        proxied.receipt("aaa", table=table, sequence=first.sequence)
+    proxy.misdirect("", "&at=", "&_at=")
+    for at in (first.height, first.timestamp):
+        with pytest.raises(blockdb.UnprovedError, match="the state at"):
+            proxied.get("aaa", table=table, at=at)
+        with pytest.raises(blockdb.UnprovedError, match="the state at"):
+            list(proxied.scan(table=table, at=at))
+    proxy.misdirect("", "&prefix=", "&_prefix=")
+    with pytest.raises(blockdb.MalformedAnswerError, match="not requested"):
+        list(proxied.scan(table=table, prefix="a"))
+
+
+LISTINGS: dict[str, Callable[[Client, str], object]] = {
+    "/scan": lambda db, table: list(db.scan(table=table)),
+    "/find": lambda db, table: list(db.find("n = 1", table=table)),
+    "/history": lambda db, table: list(db.history("k", table=table)),
+}
+
+
+@pytest.mark.parametrize("route", LISTINGS)
+def test_a_forged_listing(proxied: Client, proxy: Proxy, table: str, route: str) -> None:
+    sequence = proxied.put("k", '{"n":1}', table=table).sequence
+    for old, new in (
+        (b64(b'{"n":1}'), b64(b'{"n":2}')),
+        (f'"sequence_number":{sequence}', f'"sequence_number":{sequence + 1000}'),
+    ):
+        proxy.alter(route, old, new)
+        with pytest.raises(blockdb.VerificationError):
+            LISTINGS[route](proxied, table)
+    for old, new in (("sequence_number", "hidden"), ('"value"', '"hidden"'), ("base64", "rot13")):
+        proxy.alter(route, old, new)
+        with pytest.raises(blockdb.MalformedAnswerError):
+            LISTINGS[route](proxied, table)
+    page = Reply(body=b'{"success":true,"entries":[],"revisions":[],"cursor":"same"}')
+    proxy.rules[route] = lambda asked: page
+    with pytest.raises(blockdb.MalformedAnswerError, match="no progress"):
+        LISTINGS[route](proxied, table)
+
+
+def test_a_value_is_not_taken_without_its_proof(proxied: Client, proxy: Proxy, name: str) -> None:
+    proxied.put(name, "v")
+    proxy.alter("/receipt", f'"value":"{b64(b"v")}","salt":""', '"value":null,"salt":null')
+    with pytest.raises(blockdb.UnprovedError, match="withholds"):
+        proxied.get(name)
+
+
+@pytest.mark.parametrize("body", [b"", b"{}", b"[]", b"null", b'{"version":1}', b"\xff", b'{"parts":[1]}'])
+def test_mangled_proofs(proxied: Client, proxy: Proxy, body: bytes) -> None:
+    proxy.rules[""] = lambda asked: Reply(body=body)
+    for call in (lambda: proxied.get("k"), proxied.checkpoints):
+        with pytest.raises(blockdb.MalformedAnswerError):
+            call()
+    with pytest.raises((blockdb.MalformedAnswerError, blockdb.UnprovedError)):
+        proxied.bundle("id")
+
+
+def test_an_old_checkpoint_is_asked_for_again(proxied: Client, proxy: Proxy, name: str) -> None:
+    proxied.put(name, "v")
+    old_receipt = Reply(body=str(found(proxied.get(name)).receipt).encode())
+    [old] = proxied.checkpoints()
+    proxied.put(name + "+", "v")
+    proxied.get(name + "+")
+    proxy.first("/receipt", old_receipt)
+    assert found(proxied.get(name)).text == "v"
+    assert f"at_least={old.tree_size + 1}" in proxy.asked[-2].path
+    proxy.first("/receipt", old_receipt, old_receipt)
+    with pytest.raises(blockdb.StaleCheckpointError):
+        proxied.get(name)
+    proxy.first("/checkpoint", Reply(body=old.note.encode()))
+    with pytest.raises(blockdb.StaleCheckpointError) as stale:
+        proxied.checkpoints()
+    assert (stale.value.received.note, stale.value.remembered.tree_size) == (old.note, old.tree_size + 1)
+
+
+def test_a_checkpoint_that_another_call_overtakes_is_not_stale(proxied: Client, proxy: Proxy, name: str) -> None:
+    def overtake(asked: Asked) -> Reply:
+        reply = proxy.pass_on(asked)
+        proxied.put(name + "+", "v")
+        proxied.get(name + "+")
+        return reply
+
+    proxied.put(name, "v")
+    proxy.first("/receipt", overtake)
+    assert found(proxied.get(name)).text == "v"
+    assert len(proxy.seen("/receipt")) == 2
+
+
+@pytest.mark.parametrize(
+    ("reply", "expected"),
+    [
+        (problem(503, "NotReady"), blockdb.RefusedError),
+        (problem(403, "Forbidden"), blockdb.ForbiddenError),
+        (None, blockdb.UnreachableError),
+        (problem(400, "InvalidRequest"), blockdb.LedgerConflictError),
+        (Reply(body=b"{}"), blockdb.LedgerConflictError),
+        (Reply(body=b'{"old_size":1,"new_size":1,"proof":[]}'), blockdb.LedgerConflictError),
+    ],
+)
+def test_growth_needs_a_proof(
+    proxied: Client, proxy: Proxy, name: str, reply: Reply | None, expected: type[Exception]
+) -> None:
+    proxied.put(name, "v")
+    proxy.rules["/consistency"] = lambda asked: reply
+    for _ in range(2):  # The new checkpoint is not remembered.
+        with pytest.raises(expected):
+            proxied.get(name)
+    proxy.rules.clear()
+    assert found(proxied.get(name)).text == "v"
+
+
+def test_another_database(server: Server, keys: str, db: Client, name: str) -> None:
+    db.put(name, "v")
+    with Client(server.url, keys=Forger().key) as foreign:
+        with pytest.raises(blockdb.UnprovedError, match="belongs to ledger"):
+            foreign.get(name)
+        with pytest.raises(blockdb.UnprovedError, match="another database"):
+            foreign.get(name, verify=False)
+        with pytest.raises(blockdb.RefusedError) as refused:
+            foreign.put(name + "+", "v")
+        assert refused.value.reason == "NO_SUCH_LEDGER"
+        with pytest.raises(blockdb.UnprovedError, match="another database"):
+            foreign.transact(lambda tx: tx.put(name + "-", "v"))
+    with Client(server.url, keys=[keys, Forger().key]) as both, pytest.raises(blockdb.UnprovedError, match="no shards"):
+        both.checkpoints()
+
+
+def test_a_note_that_is_not_valid_still_convicts(proxy: Proxy) -> None:
+    forger = Forger()
+    one, other = (forger.receipts(("default", b"k", value), ("t", b"k", b""))[0] for value in (b"1", b"2"))
+    fields = json.loads(other.body)
+    line = fields["checkpoint"].splitlines(keepends=True)[-1]
+    fields["checkpoint"] += line[:-20] + ("B" if line[-20] == "A" else "A") + line[-19:]
+    proxy.first("table=default", one, replace(other, body=json.dumps(fields).encode()))
+    with Client(proxy.url, keys=forger.key) as db:
+        assert found(db.get("k")).text == "1"
+        with pytest.raises(blockdb.LedgerConflictError) as conflict:
+            db.get("k")
+    assert conflict.value.convicted == [forger.key.split("+")[1]]
+
+
+def test_files_as_a_mail_leaves_them_and_damaged_ones(server: Server, db: Client, keys: str, tmp_path: Path) -> None:
+    [checkpoint] = db.checkpoints()
+    (tmp_path / "keys").write_text(keys + "\r\n\r\n", encoding="utf-16")
+    (tmp_path / "seen").write_text(checkpoint.note.strip().replace("\n", "\r\n"), encoding="utf-16")
+    with Client(server.url, keys=tmp_path / "keys", checkpoint_file=tmp_path / "seen") as client:
+        assert client.checkpoints()[0].root == checkpoint.root
+        for damage in ("not a note", ""):
+            (tmp_path / "seen").write_text(damage)
+            with pytest.raises(OSError, match="should hold the newest trusted checkpoint"):
+                client.get("k")
+
+
+def test_processes_that_share_a_file_replace_only_what_they_have_compared(db: Client, tmp_path: Path) -> None:
+    script = """if True:
+        import sys
+        from blockdb import Checkpoint
+        from blockdb._checkpoints import FileStore
+        store, done = FileStore(sys.argv[1]), 0
+        while done < 25:
+            old = store.load(None)
+            note = old.note.replace(f"\\n{old.tree_size}\\n", f"\\n{old.tree_size + 1}\\n")
+            done += store.replace(None, old, Checkpoint(note))
+    """
+    store, [first] = FileStore(tmp_path / "seen"), db.checkpoints()
+    (tmp_path / "seen.new").write_text("the rest of a write that was cut off" * 100)
+    assert store.replace(None, None, first)
+    command = [sys.executable, "-c", script, str(tmp_path / "seen")]
+    with subprocess.Popen(command) as one, subprocess.Popen(command) as other:
+        assert (one.wait(), other.wait()) == (0, 0)
+    last = store.load(None)
+    assert last
+    assert last.tree_size == first.tree_size + 50

@@ -15,7 +15,7 @@ import pytest
 
 import blockdb
 from blockdb import _transport
-from support import ADMIN, ENVIRONMENT, PROGRAMS, Proxy, Server, make_certificates, wait_until
+from support import ADMIN, ENVIRONMENT, PROGRAMS, QUICK_START, Proxy, Server, make_certificates, wait_until
 
 NUMBERS = itertools.count()
 
@@ -39,10 +39,16 @@ def servers(tmp_path_factory: pytest.TempPathFactory, certificates: Path) -> Ite
         for name, other in ("ab", "ba"):
             peer = f"{other}:127.0.0.1:{started[other].port}:{started[other].raft_port}"
             options = ("--cluster-id", name, "--raft-port", str(started[name].raft_port), "--peers", peer)
-            started[name].start(*options, "--shards", "2", BLOCKDB_CLUSTER_ELECTION_TIMEOUT="1000")
-        for command in (["add-principal", ADMIN[0], "--role", "admin"], ["set-password", ADMIN[0]]):
-            arguments = [str(PROGRAMS / "blockdb-cli"), "-d", str(home / "main"), "auth", *command]
-            subprocess.run(arguments, input=ADMIN[1].encode(), env=ENVIRONMENT, check=True)
+            calm = {"BLOCKDB_CLUSTER_ELECTION_TIMEOUT": "2000", "BLOCKDB_CLUSTER_HEARTBEAT_INTERVAL": "500"}
+            started[name].start(*options, "--shards", "2", **calm)
+        (home / "password").write_text(ADMIN[1], encoding="utf-8")
+        subprocess.run(
+            [PROGRAMS / "blockdb-cli", "-d", "main", "interactive"],
+            input=b"auth add-principal ada --role admin\nauth set-password ada --password-file password\n",
+            cwd=home,
+            env={**ENVIRONMENT, "BLOCKDB_JAVA_OPTS": f"{QUICK_START} -XX:TieredStopAtLevel=4"},  # It hashes faster.
+            check=True,
+        )
         shutil.copytree(home / "main", home / "copy")
         started["main"].start()
         started["copy"].start(

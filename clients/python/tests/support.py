@@ -27,9 +27,10 @@ import blockdb
 
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAMS = Path(os.environ.get("BLOCKDB_HOME", ROOT / "target/blockdb")) / "bin"
+QUICK_START = "-Xmx400m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote"
 ENVIRONMENT = {
     **{name: value for name, value in os.environ.items() if not name.startswith("BLOCKDB_")},
-    "BLOCKDB_JAVA_OPTS": "-XX:TieredStopAtLevel=1 -Xmx400m",
+    "BLOCKDB_JAVA_OPTS": f"{QUICK_START} -XX:TieredStopAtLevel=1",
     "BLOCKDB_CDS": "off",
 }
 ADMIN = ("ada", "correct hörse: battery")

@@ -39,5 +39,5 @@ def test_wrong_certificates_fail_at_once(copy: Server, server: Server, certifica
 
 def test_the_server_wants_a_certificate(copy: Server, certificates: Path) -> None:
     tls = ssl.create_default_context(cafile=certificates / "ca.pem")
-    with Client(copy.url, tls=tls, auth=ADMIN, retry_for=0) as db, pytest.raises(blockdb.UnreachableError):
-        db.get("k")
+    with Client(copy.url, tls=tls, auth=ADMIN, retry_for=0) as db, pytest.raises(blockdb.TlsError, match="client's"):
+        db.put("k", "v")

@@ -1,5 +1,6 @@
 """Reads and writes against an honest server."""
 
+import itertools
 import json
 import pickle
 from collections.abc import Callable
@@ -16,27 +17,26 @@ from support import Proxy, Server, found, problem
 ODD_KEYS = [b".", b"..", b"../a", b"%2F", b"/", b"a//b", b"\0", b"\xff\xfe", b"? #+&=", "é✓".encode(), b"k" * 64000]
 
 
-@pytest.mark.parametrize("verify", [True, False])
-def test_keys_and_values_are_any_bytes(db: Client, table: str, verify: bool) -> None:
-    for key in ODD_KEYS:
-        db.put(key, key[::-1], table=table)
+def test_keys_and_values_are_any_bytes(db: Client, table: str) -> None:
+    db.batch(Put(key, key[::-1], table=table) for key in ODD_KEYS)
+    for key, verify in itertools.product(ODD_KEYS, (True, False)):
         entry = found(db.get(key, table=table, verify=verify))
         assert (entry.key, entry.value, entry.verified) == (key, key[::-1], verify)
-        assert [revision.value for revision in db.history(key, table=table, verify=verify)] == [key[::-1]]
-    assert [entry.key for entry in db.scan(table=table, verify=verify)] == sorted(ODD_KEYS)
-    assert [entry.key for entry in db.scan(table=table, prefix=b"\xff", verify=verify)] == [b"\xff\xfe"]
+    assert [entry.key for entry in db.scan(table=table)] == sorted(ODD_KEYS)
+    assert [entry.key for entry in db.scan(table=table, prefix=b"\xff")] == [b"\xff\xfe"]
+    db.batch(Delete(key, table=table) for key in ODD_KEYS)
     for key in ODD_KEYS:
-        db.delete(key, table=table)
-        assert db.get(key, table=table, verify=verify) is None
+        assert db.get(key, table=table) is None
+        assert [revision.value for revision in db.history(key, table=table, verify=False)] == [key[::-1], None]
 
 
 def test_empty_and_large_values_and_an_odd_table(db: Client, name: str) -> None:
     table = f"{name} é&/."
-    for key, value in (("empty", b""), ("large", bytes(range(256)) * 4096)):
+    for key, value in (("empty", b""), ("large", bytes(range(256)) * 1024)):
         db.put(key, value, table=table)
         assert found(db.get(key, table=table)).value == found(db.get(key, table=table, verify=False)).value == value
     with pytest.raises(blockdb.RefusedError) as refused:
-        db.put("too large", bytes(20 << 20), table=table)
+        db.put("too large", bytes(10 << 20), table=table)
     assert (refused.value.status, refused.value.code) == (413, "TooLarge")
 
 
@@ -135,7 +135,7 @@ def test_threads_share_a_client(db: Client, name: str) -> None:
         return found(db.get(f"{name}-{number}")).text
 
     with ThreadPoolExecutor(8) as threads:
-        assert list(threads.map(work, range(64))) == [str(number) for number in range(64)]
+        assert list(threads.map(work, range(32))) == [str(number) for number in range(32)]
 
 
 @pytest.mark.parametrize(

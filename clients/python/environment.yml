@@ -6,6 +6,7 @@ channels:
 dependencies:
   - python=3.10.22
   - cryptography=48.0.0
+  - grpcio-tools=1.78.1
   - hatchling=1.32.0
   - mypy=1.20.0
   - pip=26.2.1

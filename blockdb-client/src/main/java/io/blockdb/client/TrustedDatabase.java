@@ -131,10 +131,9 @@ final class TrustedDatabase {
         try {
             return proof.apply(server);
         } catch (UnprovedException e) {
-            Ledgers known = learned;
             boolean unsigned =
                     e.getCause() instanceof ProofException cause && cause.step() == ProofException.Step.CHECKPOINT;
-            if (!unsigned || (known != null && known.layout() == null && known.keys().threshold() == 1)) {
+            if (!unsigned) {
                 throw e;
             }
             return proof.apply(server.cosigned());

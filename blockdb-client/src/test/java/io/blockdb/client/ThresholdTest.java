@@ -25,7 +25,13 @@ class ThresholdTest {
 
     private Server member(String id, Map<String, String> more) throws IOException {
         Map<String, String> settings = new HashMap<>(more);
-        settings.putAll(Map.of("database.data_dir", temp.resolve(id).toString(), "cluster.node_id", id, "cluster.election_timeout", "2000"));
+        settings.putAll(Map.of(
+                "database.data_dir",
+                temp.resolve(id).toString(),
+                "cluster.node_id",
+                id,
+                "cluster.election_timeout",
+                "2000"));
         return Server.start(ServerConfig.of(settings));
     }
 
@@ -33,20 +39,31 @@ class ThresholdTest {
     void everyReadIsSignedByBoth() throws Exception {
         String first = Integer.toString(Ports.reserveForMember());
         try (Server founder = member("a", Map.of("server.port", first, "cluster.peers", "a:127.0.0.1:" + first));
-                Server joined = member("b", Map.of("server.port", Integer.toString(Ports.reserveForMember()), "cluster.join", "127.0.0.1:" + founder.port()));
+                Server joined = member(
+                        "b",
+                        Map.of(
+                                "server.port",
+                                Integer.toString(Ports.reserveForMember()),
+                                "cluster.join",
+                                "127.0.0.1:" + founder.port()));
                 Front front = Front.of(joined.port());
                 BlockDbClient writer = BlockDbClient.builder(front.url()).build()) {
             // A new member signs from the block after its key.
-            Front.Request checkpoint = new Front.Request("GET", "/api/v1/ledger/checkpoint?cosigned=true", Map.of(), new byte[0]);
+            Front.Request checkpoint =
+                    new Front.Request("GET", "/api/v1/ledger/checkpoint?cosigned=true", Map.of(), new byte[0]);
             for (int i = 0; front.passOn(checkpoint).text().split("—", -1).length <= 2; i++) {
                 writer.write(new Batch().put(Key.of("start" + i), "v"));
             }
-            List<Signer> signers = writer.verifierKeys().stream().map(Signer::of).toList();
+            List<Signer> signers =
+                    writer.verifierKeys().stream().map(Signer::of).toList();
 
-            try (BlockDbClient client = BlockDbClient.builder(front.url()).signers(signers, 2).build()) {
+            try (BlockDbClient client =
+                    BlockDbClient.builder(front.url()).signers(signers, 2).build()) {
                 for (String name : List.of("one", "two")) {
                     client.write(new Batch().put(Key.of(name), name));
-                    assertArrayEquals(name.getBytes(UTF_8), client.getVerified(Key.of(name)).orElseThrow().value());
+                    assertArrayEquals(
+                            name.getBytes(UTF_8),
+                            client.getVerified(Key.of(name)).orElseThrow().value());
                 }
             }
         }

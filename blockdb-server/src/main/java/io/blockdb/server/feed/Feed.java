@@ -102,7 +102,7 @@ public final class Feed implements AutoCloseable {
     }
 
     /** A watcher, as seen by the owner of its connection. */
-    public final class Watch {
+    public static final class Watch {
         private final Watcher watcher;
 
         private Watch(Watcher watcher) {

@@ -18,7 +18,8 @@ public enum Program {
     CURL("curl", List.of("curl"), "--version"),
     DPKG_DEB("dpkg", List.of("dpkg-deb"), "--version"),
     GIT("git", List.of("git"), "--version"),
-    GRPCURL("grpcurl", List.of("grpcurl"), "-version"),
+    /** Debian 12 lacks it. conda-forge has it. */
+    GRPCURL("", List.of("grpcurl"), "-version"),
     LINTIAN("lintian", List.of("lintian"), "--version"),
     /** Old versions cannot check Ed25519 signatures as a browser does. */
     NODE("nodejs", List.of("node"), "-e", "require('crypto').webcrypto.subtle.generateKey('Ed25519', false, ['sign'])"),
@@ -62,7 +63,9 @@ public enum Program {
             return found.toString();
         }
         String reason = (found == null ? names.get(0) + " is not on the PATH" : found + " is too old or does not work")
-                + ". On Debian or Ubuntu, run: apt-get install " + debianPackage;
+                + (debianPackage.isEmpty()
+                        ? ". Install it from conda-forge, or from its makers"
+                        : ". On Debian or Ubuntu, run: apt-get install " + debianPackage);
         if (required) {
             throw new AssertionError(reason + " (this test may not be skipped, because " + REQUIRED + " is set)");
         }

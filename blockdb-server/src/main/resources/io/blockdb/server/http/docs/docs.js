@@ -69,7 +69,7 @@ function forms(operation) {
   const found = new Set();
   for (const [status, answer] of Object.entries(operation.responses)) {
     if (status < "300") {
-      for (const type of Object.keys(answer.content ?? {})) {
+      for (const type of Object.keys({ ...answer.content, ...answer["x-other-content"] })) {
         found.add(type.split(";")[0]);
       }
     }
@@ -92,7 +92,7 @@ function answersTable(api, operation) {
 /** An example of a successful response. */
 function exampleOf(operation) {
   for (const answer of Object.values(operation.responses)) {
-    for (const media of Object.values(answer.content ?? {})) {
+    for (const media of Object.values({ ...answer.content, ...answer["x-other-content"] })) {
       if (media.example !== undefined) {
         return media.example;
       }

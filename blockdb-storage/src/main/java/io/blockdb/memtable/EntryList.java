@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entries of one table, sorted by ascending key and descending sequence. Entries are never removed or changed. A
- * {@link KeyTable} finds the newest entry of a key, and a {@link SearchTree} the place of any key.
+ * {@link KeyTable} finds the newest entry of a key, and a {@link SkipList} the place of any key.
  *
  * <p>A node is a sequence of words in the arena. Its name is the name of its word 0:
  *
@@ -37,7 +37,7 @@ final class EntryList {
     private static final int KEY_REST = 4;
 
     private final Arena arena;
-    private final SearchTree tree;
+    private final SkipList levels;
     private final KeyTable newest;
     /** The node before all entries. It has a link and no content. */
     private final int head;
@@ -46,7 +46,7 @@ final class EntryList {
 
     EntryList(Arena arena) {
         this.arena = arena;
-        this.tree = new SearchTree(this, arena);
+        this.levels = new SkipList(this, arena);
         this.newest = new KeyTable(this, arena);
         this.head = arena.takeWords(LINK + 1);
     }
@@ -70,14 +70,14 @@ final class EntryList {
             slab[at + KEY_REST - 1 + i] = KeyWords.word(key, keyOffset, keyLength, i);
         }
 
-        tree.insert(node, key, keyOffset, keyLength, sequence);
+        levels.insert(node, key, keyOffset, keyLength, sequence);
         newest.put(KeyTable.hash(key, keyOffset, keyLength), key, keyOffset, keyLength, node);
     }
 
     /** Publishes a node between two neighbours. Each of them may be {@link #NONE}. Only the writer may call this. */
     void link(int previous, int node, int next) {
         int before = previous == NONE ? head : previous;
-        assert next(before) == next : "the tree and the list differ";
+        assert next(before) == next : "the skiplist and the list differ";
         setNext(node, next);
         setNext(before, node);
         if (next == NONE) {
@@ -138,7 +138,7 @@ final class EntryList {
         if (length == 0) {
             return before ? head : first();
         }
-        int near = tree.shortlyBefore(key, length, sequence);
+        int near = levels.shortlyBefore(key, length, sequence);
         int node = near == NONE ? head : near;
         int next = next(node);
         while (next != NONE && isBefore(next, key, 0, length, sequence)) {

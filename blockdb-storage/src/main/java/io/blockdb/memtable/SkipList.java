@@ -1,0 +1,291 @@
+package io.blockdb.memtable;
+
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
+/**
+ * A skiplist that finds the place of a key in an {@link EntryList}. Its nodes hold many entries, as in the B-skiplist of
+ * Luo and others (arXiv 2507.21492).
+ *
+ * <p>Each level is a linked list of nodes. Level 0 has all entries, and chance decides how many further levels have an
+ * entry. On each of them but the highest, the entry begins a node, to which the level above points. A node that is full
+ * is split without the level above knowing; a search reaches its second half by the link.
+ *
+ * <p>The time of a search is mostly cache misses. So a node is one array, and an entry is read only if the node's word
+ * for it does not decide:
+ *
+ * <pre>
+ *   0     length of the prefix that all keys of the node share, 32 bits | its first entry, 32 bits
+ *   1     first entry of the next node, 32 bits | number of the next node, negative if the level above points to it
+ *   2 ..  four bytes of a key after the prefix | on level 0 the entry, above it the number of the node below
+ * </pre>
+ *
+ * <p>Threading: one writer; any number of readers, which never wait. The writer shifts the words of a node in place, and
+ * replaces the array of a node that grows or splits. So a reader may overlook some entries, but it only ever steps to one
+ * that is before its key. It follows the {@link EntryList} from there.
+ */
+final class SkipList {
+    private static final VarHandle WORDS = MethodHandles.arrayElementVarHandle(long[].class);
+    private static final VarHandle NODES = MethodHandles.arrayElementVarHandle(long[][].class);
+    private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+
+    private static final int LINK = 1;
+
+    /** The word of the node's first entry. In the first node of a level, it is before all entries. */
+    private static final int FIRST = 2;
+
+    /** The most entries of a node. */
+    private static final int WIDTH = 128;
+
+    /** About one of this many entries of a level is also on the next one. */
+    private static final int ONE_IN = 24;
+
+    /** The words by which a node grows. */
+    private static final int GROWTH = 16;
+
+    /** Memory of a node without its words: the head of its array, and its place in a table that doubles. */
+    private static final int NODE_BYTES = 24;
+
+    /** A free place at the end of a node, or the link of the last node. */
+    private static final long FREE = 0;
+
+    private final EntryList list;
+    private final Arena arena;
+
+    /** The nodes by their numbers, from 1. */
+    private volatile long[][] nodes = new long[2][];
+
+    /** The highest level, 32 bits | the number of its first node. */
+    private volatile long top;
+
+    // ---- Used by the writer.
+
+    private int count = 1;
+
+    /** The last node of level 0. */
+    private int last;
+
+    /** @param arena accounts for the memory of this list */
+    SkipList(EntryList list, Arena arena) {
+        this.list = list;
+        this.arena = arena;
+        this.last = addFirst(EntryList.NONE);
+        this.top = pair(0, last);
+    }
+
+    private static long pair(int high, int low) {
+        return ((long) high << Integer.SIZE) | Integer.toUnsignedLong(low);
+    }
+
+    private static int high(long pair) {
+        return (int) (pair >>> Integer.SIZE);
+    }
+
+    private long[] node(int number) {
+        return (long[]) NODES.getAcquire(nodes, number);
+    }
+
+    // ---- Searching
+
+    /** An entry before (key, sequence), or {@link EntryList#NONE}. It is the last such entry unless the writer is at work. */
+    int shortlyBefore(byte[] key, int length, long sequence) {
+        long[] node = node(nodeOf(0, key, 0, length, sequence));
+        // If the word has changed meanwhile, a smaller one has taken its place.
+        return (int) (long) WORDS.getAcquire(node, lastBefore(node, 0, key, 0, length, sequence));
+    }
+
+    /** The number of the node of a level to which (key, sequence) belongs. */
+    private int nodeOf(int wanted, byte[] key, int offset, int length, long sequence) {
+        long start = top;
+        int number = (int) start;
+        for (int level = high(start); ; level--) {
+            long[] node = node(number);
+            // The level above has already ruled out the nodes that it points to.
+            while ((int) node[LINK] > 0 && list.isBefore(high(node[LINK]), key, offset, length, sequence)) {
+                number = (int) node[LINK];
+                node = node(number);
+            }
+            if (level == wanted) {
+                return number;
+            }
+            number = (int) (long) WORDS.getAcquire(node, lastBefore(node, level, key, offset, length, sequence));
+        }
+    }
+
+    /** The index of the last word of a node that is before (key, sequence). The first one always is. */
+    private int lastBefore(long[] node, int level, byte[] key, int offset, int length, long sequence) {
+        int sought = abbreviate(key, offset, length, high(node[0]));
+        int low = FIRST + 1;
+        int high = node.length;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            long word = (long) WORDS.getAcquire(node, middle);
+            int found = high(word);
+            if (word != FREE
+                    && (found == sought
+                            ? list.isBefore(entryOf(word, level), key, offset, length, sequence)
+                            : found < sought)) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low - 1;
+    }
+
+    private int entryOf(long word, int level) {
+        return level == 0 ? (int) word : (int) node((int) word)[0];
+    }
+
+    /** Four bytes of a key, padded with zeros, as a signed number that has the order of the unsigned bytes. */
+    private static int abbreviate(byte[] key, int offset, int length, int prefix) {
+        if (length - prefix >= Integer.BYTES) {
+            return (int) INT.get(key, offset + prefix) ^ Integer.MIN_VALUE;
+        }
+        int bytes = 0;
+        for (int i = prefix; i < prefix + Integer.BYTES; i++) {
+            bytes = (bytes << Byte.SIZE) | (i < length ? key[offset + i] & 0xff : 0);
+        }
+        return bytes ^ Integer.MIN_VALUE;
+    }
+
+    // ---- Writing
+
+    /** Links a new entry into the {@link EntryList} at its place, and adds it to its levels from the lowest one up. */
+    void insert(int entry, byte[] key, int offset, int length, long sequence) {
+        int end = list.last();
+        // Keys often come in their order, and then need no search.
+        boolean atEnd = end == EntryList.NONE || list.isBefore(end, key, offset, length, sequence);
+        int number = atEnd ? last : nodeOf(0, key, offset, length, sequence);
+        long[] node = node(number);
+        int at = atEnd ? end(node) : lastBefore(node, 0, key, offset, length, sequence) + 1;
+        list.link((int) node[at - 1], entry, at < node.length && node[at] != FREE ? (int) node[at] : high(node[LINK]));
+
+        int target = entry;
+        int height = height(sequence);
+        for (int level = 0; level < height; level++) {
+            if (level == high(top)) {
+                top = pair(level + 1, addFirst((int) top));
+            }
+            target = split(number, level, at, entry, target, true);
+            number = nodeOf(level + 1, key, offset, length, sequence);
+            at = lastBefore(node(number), level + 1, key, offset, length, sequence) + 1;
+        }
+        put(number, height, at, entry, target);
+    }
+
+    /** Adds a word for an entry at an index of a node, which grows or splits if it is full. */
+    private void put(int number, int level, int at, int entry, int target) {
+        long[] node = node(number);
+        int cut = FIRST + WIDTH / 2;
+        if (node[node.length - 1] == FREE) {
+            shift(node, at, word(entry, high(node[0]), target));
+        } else if (node.length < FIRST + WIDTH) {
+            shift(grow(number), at, word(entry, high(node[0]), target));
+        } else if (at == node.length) {
+            split(number, level, at, entry, target, false);
+        } else {
+            int second = split(number, level, cut, entryOf(node[cut], level), 0, false);
+            put(at > cut ? second : number, level, at > cut ? at - cut + FIRST : at, entry, target);
+        }
+    }
+
+    private static void shift(long[] node, int at, long word) {
+        for (; word != FREE; at++) {
+            long displaced = node[at];
+            WORDS.setRelease(node, at, word);
+            word = displaced;
+        }
+    }
+
+    private long word(int entry, int prefix, int target) {
+        return pair(list.fourBytes(entry, prefix) ^ Integer.MIN_VALUE, target);
+    }
+
+    /** The highest level of an entry. The chance comes from its sequence, so that every run builds the same list. */
+    static int height(long sequence) {
+        long bits = (sequence + 1) * 0x9e3779b97f4a7c15L;
+        bits = (bits ^ (bits >>> 30)) * 0xbf58476d1ce4e5b9L;
+        bits = (bits ^ (bits >>> 27)) * 0x94d049bb133111ebL;
+        int height = 0;
+        for (bits >>>= 1; bits % ONE_IN == ONE_IN - 1; bits /= ONE_IN) {
+            height++;
+        }
+        return height;
+    }
+
+    /** The index after the last word of a node. */
+    private static int end(long[] node) {
+        int end = node.length;
+        while (end > FIRST + 1 && node[end - 1] == FREE) {
+            end--;
+        }
+        return end;
+    }
+
+    /**
+     * Moves the words of a node from an index on to a new node after it, and returns the new node's number.
+     *
+     * @param first the first entry of the new node
+     * @param target what the word of that entry points to, if the entry is new; otherwise 0
+     * @param promoted whether the level above will point to the new node
+     */
+    private int split(int number, int level, int cut, int first, int target, boolean promoted) {
+        long[] node = node(number);
+        long[] right = part(node, level, cut, end(node), target == 0 ? FIRST : FIRST + 1, first, high(node[LINK]));
+        right[LINK] = node[LINK];
+        if (target != 0) {
+            right[FIRST] = Integer.toUnsignedLong(target);
+        }
+        int added = add(right);
+        long[] left = part(node, level, FIRST, cut, FIRST, (int) node[0], first);
+        left[LINK] = pair(first, promoted ? -added : added);
+        NODES.setRelease(nodes, number, left);
+        arena.account(NODE_BYTES + (left.length + right.length - node.length) * Long.BYTES);
+        last = last == number ? added : last;
+        return added;
+    }
+
+    /** A node for the entries between two bounds. It has the words {@code [from, to)} of another one from an index on. */
+    private long[] part(long[] node, int level, int from, int to, int at, int low, int high) {
+        int prefix = low == EntryList.NONE || high == EntryList.NONE ? 0 : list.sharedBytes(low, high);
+        long[] part = new long[room(at + to - from)];
+        part[0] = pair(prefix, low);
+        for (int i = from; i < to; i++, at++) {
+            part[at] = prefix == high(node[0]) || at == FIRST
+                    ? node[i]
+                    : word(entryOf(node[i], level), prefix, (int) node[i]);
+        }
+        return part;
+    }
+
+    private int add(long[] node) {
+        if (count == nodes.length) {
+            nodes = Arrays.copyOf(nodes, 2 * count);
+        }
+        NODES.setRelease(nodes, count, node);
+        return count++;
+    }
+
+    /** Adds the first node of a level. It starts small, because a memtable may have thousands of tables. */
+    private int addFirst(int below) {
+        long[] node = {0, FREE, below, FREE};
+        arena.account(NODE_BYTES + node.length * Long.BYTES);
+        return add(node);
+    }
+
+    private long[] grow(int number) {
+        long[] node = node(number);
+        long[] grown = Arrays.copyOf(node, room(node.length));
+        NODES.setRelease(nodes, number, grown);
+        arena.account((grown.length - node.length) * Long.BYTES);
+        return grown;
+    }
+
+    /** The length of a node whose words end at an index. It has room for more, unless the node is full. */
+    private static int room(int end) {
+        return FIRST + Math.min(WIDTH, ((end - FIRST) / GROWTH + 1) * GROWTH);
+    }
+}

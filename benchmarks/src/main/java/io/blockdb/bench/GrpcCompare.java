@@ -27,11 +27,15 @@ import picocli.CommandLine.Option;
         description = "Measures gRPC on one server beside HTTP, etcd and the engine, and prints the tables.")
 final class GrpcCompare implements Callable<Integer> {
     private static final int KEYS_READ = 20_000;
-    private static final int CONNECTIONS = 64;
+    private static final int IN_FLIGHT = 64;
+
+    /** A client of gRPC may have a connection for each call, or share a few. */
+    private static final List<Integer> CONNECTIONS = List.of(IN_FLIGHT, 4);
+
     private static final List<ClusterWork> WORKS = List.of(ClusterWork.PUT, ClusterWork.GET_LINEARIZABLE);
     private static final double WORKER_SECONDS_MAX = 300;
 
-    private record Row(ClusterWork work, Protocol protocol) {}
+    private record Row(ClusterWork work, Protocol protocol, int connections) {}
 
     @Option(names = "--etcd", defaultValue = "etcd", description = "The program etcd, 3.5 or newer.")
     private String etcd = "";
@@ -47,7 +51,7 @@ final class GrpcCompare implements Callable<Integer> {
 
     @Option(
             names = "--warmup",
-            defaultValue = "8",
+            defaultValue = "6",
             description = "Rounds in which the JVM compiles (default ${DEFAULT-VALUE}).")
     private int warmup;
 
@@ -81,10 +85,12 @@ final class GrpcCompare implements Callable<Integer> {
             }
             for (int round = -warmup; round < rounds; round++) {
                 for (ClusterWork work : WORKS) {
-                    measure(own, new Row(work, Protocol.GRPC), round);
-                    measure(own, new Row(work, Protocol.HTTP), round);
-                    if (round >= -1) {
-                        measure(rival, new Row(work, Protocol.ETCD), round);
+                    measure(own, new Row(work, Protocol.HTTP, IN_FLIGHT), round);
+                    for (int connections : CONNECTIONS) {
+                        measure(own, new Row(work, Protocol.GRPC, connections), round);
+                        if (round >= -1) {
+                            measure(rival, new Row(work, Protocol.ETCD, connections), round);
+                        }
                     }
                 }
             }
@@ -98,8 +104,8 @@ final class GrpcCompare implements Callable<Integer> {
     private void measure(ClusterMembers server, Row row, int round) throws IOException {
         ClusterEntries entries =
                 row.work.reads() ? ClusterEntries.existing(0, KEYS_READ) : ClusterEntries.fresh(++sets);
-        ClusterMeasurement found = new ClusterLoad(server, row.protocol, row.work, entries)
-                .measure(row.toString(), CONNECTIONS, round, server.addresses(), 0, seconds / 5, seconds);
+        ClusterMeasurement found = new ClusterLoad(server, row.protocol, IN_FLIGHT / row.connections, row.work, entries)
+                .measure(row.toString(), row.connections, round, server.addresses(), 0, seconds / 5, seconds);
         if (found.refused() > 0) {
             throw new IOException(row + ": " + found.refused() + " requests were refused");
         }
@@ -138,14 +144,15 @@ final class GrpcCompare implements Callable<Integer> {
         System.out.println(
                 "| what | a second | p99 | processor time of the server | gRPC to this |\n|---|--:|--:|--:|--:|");
         measured.forEach((row, all) -> System.out.printf(
-                "| %s, %s | %s | %s | %s | %s |%n",
+                "| %s, %s, %d connections | %s | %s | %s | %s |%n",
                 row.work.reads() ? "gets" : "puts",
                 row.protocol,
+                row.connections,
                 Figures.rate(new Spread(of(row, ClusterMeasurement::perSecond)).median()),
                 Figures.time(new Spread(of(row, ClusterMeasurement::p99Micros)).median()),
                 Figures.time(new Spread(of(row, ClusterMeasurement::leaderMicros)).median()),
                 ratios(
-                        of(new Row(row.work, Protocol.GRPC), ClusterMeasurement::perSecond),
+                        of(new Row(row.work, Protocol.GRPC, row.connections), ClusterMeasurement::perSecond),
                         of(row, ClusterMeasurement::perSecond))));
         System.out.printf("| entries, StreamWrite | %s | | | |%n", Figures.rate(new Spread(streamed).median()));
         System.out.printf(

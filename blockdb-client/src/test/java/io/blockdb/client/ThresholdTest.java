@@ -4,13 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.blockdb.proof.Signer;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.service.Task;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,39 +27,42 @@ class ThresholdTest {
     @TempDir
     private Path temp;
 
-    private Server member(String id, Map<String, String> more) throws IOException {
-        Map<String, String> settings = new HashMap<>(more);
-        settings.putAll(Map.of(
+    private Server member(String id, int port, String peers) throws IOException {
+        return Server.start(ServerConfig.of(Map.of(
                 "database.data_dir",
                 temp.resolve(id).toString(),
+                "server.port",
+                Integer.toString(port),
                 "cluster.node_id",
                 id,
+                "cluster.peers",
+                peers,
                 "cluster.election_timeout",
-                "2000"));
-        return Server.start(ServerConfig.of(settings));
+                "2000")));
     }
 
     @Test
     void everyReadIsSignedByBoth() throws Exception {
-        String first = Integer.toString(Ports.reserveForMember());
-        try (Server founder = member("a", Map.of("server.port", first, "cluster.peers", "a:127.0.0.1:" + first));
-                Server joined = member(
-                        "b",
-                        Map.of(
-                                "server.port",
-                                Integer.toString(Ports.reserveForMember()),
-                                "cluster.join",
-                                "127.0.0.1:" + founder.port()));
-                Front front = Front.of(joined.port());
-                BlockDbClient writer = BlockDbClient.builder(front.url()).build()) {
+        int first = Ports.reserveForMember();
+        int second = Ports.reserveForMember();
+        String peers = "a:127.0.0.1:" + first + ",b:127.0.0.1:" + second;
+        CompletableFuture<Server> starting =
+                Task.later(task -> new Thread(task).start(), () -> member("a", first, peers));
+        try (Server b = member("b", second, peers);
+                Server a = starting.get();
+                Front front = Front.of(b.port());
+                BlockDbClient writer =
+                        BlockDbClient.builder("http://127.0.0.1:" + a.port()).build()) {
             // A new member signs from the block after its key.
             Front.Request checkpoint =
                     new Front.Request("GET", "/api/v1/ledger/checkpoint?cosigned=true", Map.of(), new byte[0]);
             for (int i = 0; front.passOn(checkpoint).text().split("—", -1).length <= 2; i++) {
                 writer.write(new Batch().put(Key.of("start" + i), "v"));
             }
-            List<Signer> signers =
-                    writer.verifierKeys().stream().map(Signer::of).toList();
+            List<Signer> signers = new ArrayList<>();
+            for (String key : writer.verifierKeys()) {
+                signers.add(Signer.of(VerifierKey.parse(key)));
+            }
 
             try (BlockDbClient client =
                     BlockDbClient.builder(front.url()).signers(signers, 2).build()) {

@@ -8,9 +8,12 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.ObjLongConsumer;
 
 /**
- * A connection to a member of a cluster, with one request at a time.
+ * A connection to a member of a cluster, with one request at a time or, in gRPC, several.
  *
  * <p>Threading: one thread.
  */
@@ -21,7 +24,7 @@ final class ClusterConnection implements AutoCloseable {
     private final ClusterExchange exchange;
     private final ByteBuffer in = ByteBuffer.allocate(BUFFER_BYTES);
     private final ByteBuffer out;
-    private long asked;
+    private final Queue<Long> asked = new ArrayDeque<>();
 
     /** Connects. The connection is the attachment of its key in the selector. */
     ClusterConnection(InetSocketAddress member, Protocol protocol, ClusterWork work, Selector selector)
@@ -34,33 +37,31 @@ final class ClusterConnection implements AutoCloseable {
         channel.register(selector, SelectionKey.OP_READ, this);
     }
 
-    /** Sends the next request. */
-    void ask(ClusterEntries entries) throws IOException {
+    /** Adds a request to those that the next {@link #send} or {@link #read} sends. */
+    void ask(ClusterEntries entries) {
         exchange.request(out, entries);
-        asked = System.nanoTime();
-        send();
+        asked.add(System.nanoTime());
     }
 
-    /** When the last request was sent, by {@link System#nanoTime}. */
-    long asked() {
-        return asked;
-    }
-
-    /** Reads what has arrived. */
-    ClusterExchange.Answer read() throws IOException {
+    /**
+     * Reads what has arrived.
+     *
+     * @param answers gets each answer, and when the oldest open request was made, by {@link System#nanoTime}
+     */
+    void read(ObjLongConsumer<ClusterExchange.Answer> answers) throws IOException {
         if (channel.read(in) < 0) {
             throw new EOFException("the server closed the connection");
         }
-        ClusterExchange.Answer answer = exchange.take(in.flip(), out);
-        in.compact();
-        if (out.position() > 0) {
-            send();
+        in.flip();
+        for (ClusterExchange.Answer answer; (answer = exchange.take(in, out)) != ClusterExchange.Answer.INCOMPLETE; ) {
+            answers.accept(answer, asked.remove());
         }
-        return answer;
+        in.compact();
+        send();
     }
 
     /** A request that is measured fits into the socket's buffer, so this does not wait. */
-    private void send() throws IOException {
+    void send() throws IOException {
         out.flip();
         while (out.hasRemaining()) {
             channel.write(out);

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The protocol of one connection, with one request at a time. It does only what the comparison needs, so that the load
+ * The protocol of one connection. It does only what the comparison needs, so that the load
  * takes little processor time from the servers.
  */
 interface ClusterExchange {
@@ -18,6 +18,6 @@ interface ClusterExchange {
     /** Appends the next request. */
     void request(ByteBuffer out, ClusterEntries entries);
 
-    /** Takes what is complete of an answer, and appends what the protocol wants in return. */
+    /** Takes what is complete of the next answer, and appends what the protocol wants in return. */
     Answer take(ByteBuffer in, ByteBuffer out) throws IOException;
 }

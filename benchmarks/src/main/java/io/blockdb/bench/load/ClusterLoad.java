@@ -20,6 +20,7 @@ public final class ClusterLoad {
 
     private final ClusterMembers members;
     private final Protocol protocol;
+    private final int depth;
     private final ClusterWork work;
     private final ClusterEntries entries;
     private final Histogram nanos = new Histogram(3);
@@ -28,11 +29,13 @@ public final class ClusterLoad {
     private long refused;
 
     public ClusterLoad(ClusterMembers members, ClusterWork work, ClusterEntries entries) {
-        this(members, members.kind().protocol(), work, entries);
+        this(members, members.kind().protocol(), 1, work, entries);
     }
 
-    public ClusterLoad(ClusterMembers members, Protocol protocol, ClusterWork work, ClusterEntries entries) {
+    /** @param depth the requests that each connection has at once */
+    public ClusterLoad(ClusterMembers members, Protocol protocol, int depth, ClusterWork work, ClusterEntries entries) {
         this.protocol = protocol;
+        this.depth = depth;
         this.members = members;
         this.work = work;
         this.entries = entries;
@@ -103,7 +106,10 @@ public final class ClusterLoad {
                 open.add(new ClusterConnection(targets.get(i % targets.size()), protocol, work, selector));
             }
             for (ClusterConnection connection : open) {
-                ask(connection);
+                for (int i = 0; i < depth; i++) {
+                    ask(connection);
+                }
+                connection.send();
             }
             answer(selector, warmup);
             nanos.reset();
@@ -118,7 +124,7 @@ public final class ClusterLoad {
         }
     }
 
-    private void ask(ClusterConnection connection) throws IOException {
+    private void ask(ClusterConnection connection) {
         if (left > 0) {
             left--;
             waiting++;
@@ -137,17 +143,15 @@ public final class ClusterLoad {
     private void read(SelectionKey key) {
         ClusterConnection connection = (ClusterConnection) key.attachment();
         try {
-            ClusterExchange.Answer answer = connection.read();
-            if (answer == ClusterExchange.Answer.INCOMPLETE) {
-                return;
-            }
-            if (answer == ClusterExchange.Answer.OK) {
-                nanos.recordValue(System.nanoTime() - connection.asked());
-            } else {
-                refused++;
-            }
-            waiting--;
-            ask(connection);
+            connection.read((answer, asked) -> {
+                if (answer == ClusterExchange.Answer.OK) {
+                    nanos.recordValue(System.nanoTime() - asked);
+                } else {
+                    refused++;
+                }
+                waiting--;
+                ask(connection);
+            });
         } catch (IOException e) {
             throw new UncheckedIOException(members.kind() + " did not answer", e);
         }

@@ -3,6 +3,8 @@ package io.blockdb.bench.load;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * Requests as Protocol Buffers over gRPC, which is HTTP/2. As in any gRPC client, the header fields of a request
@@ -38,7 +40,9 @@ final class GrpcExchange implements ClusterExchange {
     private final int answerMin;
     private int stream = -1;
     private long unconfirmed;
-    private int answerBytes;
+
+    /** The bytes that have arrived for each open stream. */
+    private final Map<Integer, Integer> answerBytes = new HashMap<>();
 
     private GrpcExchange(String path, RequestTemplate message, ClusterWork work) {
         this.message = message;
@@ -160,7 +164,7 @@ final class GrpcExchange implements ClusterExchange {
             headers = firstHeaders;
         }
         stream += 2;
-        answerBytes = 0;
+
         frame(out, headers.length, HEADERS, END_HEADERS, stream).put(headers);
         frame(out, MESSAGE_HEAD + message.length(), DATA, END_STREAM, stream)
                 .put((byte) 0)
@@ -175,7 +179,7 @@ final class GrpcExchange implements ClusterExchange {
     @Override
     public Answer take(ByteBuffer in, ByteBuffer out) throws IOException {
         Answer answer = Answer.INCOMPLETE;
-        while (in.remaining() >= FRAME_HEAD) {
+        while (answer == Answer.INCOMPLETE && in.remaining() >= FRAME_HEAD) {
             int begin = in.position();
             int length = in.getInt(begin) >>> 8;
             if (in.remaining() < FRAME_HEAD + length) {
@@ -184,12 +188,13 @@ final class GrpcExchange implements ClusterExchange {
             int flags = in.get(begin + 4);
             switch (in.get(begin + 3)) {
                 case DATA -> {
-                    answerBytes += length;
+                    answerBytes.merge(in.getInt(begin + 5), length, Integer::sum);
                     confirm(length, out);
                 }
                 case HEADERS -> {
                     if ((flags & END_STREAM) != 0) {
-                        answer = answerBytes >= MESSAGE_HEAD + answerMin ? Answer.OK : Answer.REFUSED;
+                        Integer bytes = answerBytes.remove(in.getInt(begin + 5));
+                        answer = bytes != null && bytes >= MESSAGE_HEAD + answerMin ? Answer.OK : Answer.REFUSED;
                     }
                 }
                 case RESET -> answer = Answer.REFUSED;
@@ -205,7 +210,7 @@ final class GrpcExchange implements ClusterExchange {
                 }
                 case GO_AWAY -> throw new IOException("the server ends the connection");
                 default -> {
-                    // The server's permissions to send are never used up, because each request waits for the answer.
+                    // The server's permissions to send are never used up, because only a few requests are open.
                 }
             }
             in.position(begin + FRAME_HEAD + length);

@@ -60,6 +60,7 @@ public final class LeaderKill {
                             selector);
                     open.add(connection);
                     connection.ask(entries);
+                    connection.send();
                 }
                 selector.select(this::read, 1);
             }
@@ -72,7 +73,8 @@ public final class LeaderKill {
 
     private void read(SelectionKey key) {
         try {
-            acknowledged |= ((ClusterConnection) key.attachment()).read() == ClusterExchange.Answer.OK;
+            ((ClusterConnection) key.attachment())
+                    .read((answer, asked) -> acknowledged |= answer == ClusterExchange.Answer.OK);
         } catch (IOException e) {
             // The member gave up this request. A later one counts.
             key.cancel();

@@ -1,6 +1,8 @@
 package io.blockdb.server.grpc;
 
 import io.blockdb.server.security.Sources;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 
 /** What the calls of one connection share. */
@@ -17,9 +19,34 @@ final class Line {
     /** Bytes of messages that Jetty has yet to write. Only for the lane. */
     long unsent;
 
+    private final Queue<Runnable> writes = new ConcurrentLinkedQueue<>();
+    private boolean scheduled;
+
     Line(Executor lane, String source) {
         this.lane = lane;
         this.source = source;
         this.address = Sources.of(source);
+    }
+
+    /** Starts a write after the tasks that are waiting in the lane, together with theirs. Only for the lane. */
+    void write(Runnable write) {
+        writes.add(write);
+        if (!scheduled) {
+            scheduled = true;
+            lane.execute(() -> {
+                scheduled = false;
+                flush();
+            });
+        }
+    }
+
+    /**
+     * Starts all writes. Each write calls this when it ends, because Jetty then collects the others and sends them with one
+     * system call. Any thread may call this.
+     */
+    void flush() {
+        for (Runnable write; (write = writes.poll()) != null; ) {
+            write.run();
+        }
     }
 }

@@ -95,21 +95,27 @@ final class Outbox {
         line.unsent += length;
         Callback done = Callback.from(
                 Invocable.InvocationType.NON_BLOCKING,
-                () -> line.lane.execute(() -> written(taken, length, last != null, true)),
+                () -> {
+                    line.flush();
+                    line.lane.execute(() -> written(taken, length, last != null, true));
+                },
                 failure -> line.lane.execute(() -> written(taken, length, last != null, false)));
-        write(taken.isEmpty() ? null : new DataFrame(stream.getId(), data, false), last, done);
+        DataFrame frame = taken.isEmpty() ? null : new DataFrame(stream.getId(), data, false);
+        boolean first = !begun;
         begun = true;
+        line.write(() -> write(first, frame, last, done));
     }
 
-    private void write(@Nullable DataFrame data, @Nullable Status last, Callback done) {
-        if (begun && data != null) {
+    /** Any thread may call this. */
+    private void write(boolean first, @Nullable DataFrame data, @Nullable Status last, Callback done) {
+        if (!first && data != null) {
             stream.data(data, done);
         } else if (data != null) {
             stream.send(
                     new HTTP2Stream.FrameList(headers(fields(), false), data, last == null ? null : trailers(last)),
                     done);
         } else if (last != null) {
-            stream.headers(begun ? trailers(last) : headers(last.addTo(fields()), true), done);
+            stream.headers(first ? headers(last.addTo(fields()), true) : trailers(last), done);
         }
     }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the header data of blocks by height or by sequence, and caches it. Parsing a block of a thousand entries takes
  * about ten times as long as finding the entry. Each cache slot serves a run of sequences, or some heights, and holds
- * the last block requested there. Small blocks share a slot and are read again, which is cheap.
+ * the last block requested there. A run has two slots, because a block often ends in it. Smaller blocks share these and are read again, which is cheap.
  *
  * <p>Threading: any thread. A published block never changes.
  */
@@ -21,7 +21,7 @@ public final class BlockInfos {
     private static final int RUN_BITS = 5;
 
     private final LedgerState state;
-    private final AtomicReferenceArray<Run> kept = new AtomicReferenceArray<>(SLOTS);
+    private final AtomicReferenceArray<Run> kept = new AtomicReferenceArray<>(2 * SLOTS);
     private final AtomicReferenceArray<BlockInfo> keptByHeight = new AtomicReferenceArray<>(SLOTS);
 
     /** @param author the author of the block's entries in one run of sequences; null if they have several */
@@ -76,15 +76,18 @@ public final class BlockInfos {
                     "there is no entry " + sequence + ": the newest has sequence " + (entries - 1));
         }
         long number = sequence >>> RUN_BITS;
-        int slot = (int) number & (SLOTS - 1);
-        Run run = kept.get(slot);
-        if (run == null
-                || run.number != number
-                || sequence < run.block.firstSequence()
-                || sequence - run.block.firstSequence() >= run.block.entryCount()) {
-            run = read(state.ledger().bodyOfSequence(sequence), number);
-            kept.set(slot, run);
+        int slot = 2 * ((int) number & (SLOTS - 1));
+        for (int i = slot; i < slot + 2; i++) {
+            Run run = kept.get(i);
+            if (run != null
+                    && run.number == number
+                    && sequence >= run.block.firstSequence()
+                    && sequence - run.block.firstSequence() < run.block.entryCount()) {
+                return run;
+            }
         }
+        Run run = read(state.ledger().bodyOfSequence(sequence), number);
+        kept.set(slot + (int) (run.block.height() & 1), run);
         return run;
     }
 

@@ -41,6 +41,8 @@ class RemoteParityTest {
         server = Server.start(ServerConfig.of(Map.of(
                 "server.port",
                 "0",
+                "server.shutdown_timeout",
+                "0",
                 "database.data_dir",
                 temp.resolve("served").toString(),
                 "database.checkpoint_interval",

@@ -59,7 +59,10 @@ final class Call implements Stream.Listener {
     private volatile @Nullable Guard guard;
     private volatile long admittedAt = begun;
     private volatile boolean repeatable;
-    private volatile Runnable place = () -> {};
+
+    /** Ends the counting of this call. */
+    private volatile Runnable place;
+
     private volatile byte @Nullable [] reply;
 
     // ---- Used by the lane.
@@ -84,6 +87,7 @@ final class Call implements Stream.Listener {
         this.memory = new CallMemory(server.memory);
         this.inbox = new Inbox(stream, isOwn() ? server.limits.bodySize() : STANDARD_LENGTH_MAX, gzip, memory);
         this.outbox = new Outbox(stream, line, facts.id(), this::closed);
+        this.place = server.countOther();
         this.openings = server.node.openings();
         this.repeatable = method == null || method.access() != Method.Access.WRITE;
     }
@@ -111,7 +115,15 @@ final class Call implements Stream.Listener {
 
     /** Runs the work of this call. */
     Executor workers() {
-        return method != null && method.quick() && !server.waitsForMembers ? line.lane : server.threads;
+        if (method == null || !method.quick() || server.waitsForMembers) {
+            return server.threads;
+        }
+        return method.access() == Method.Access.WRITE ? line.writer : line.lane;
+    }
+
+    /** Runs what follows a write. */
+    Executor answers() {
+        return server.waitsForMembers ? server.threads : line.lane;
     }
 
     /** Runs tasks that may block. */
@@ -126,9 +138,14 @@ final class Call implements Stream.Listener {
 
     /** Counts the call as a live feed instead of a request. */
     void becomeWatcher() {
-        Runnable request = place;
-        place = server.traffic.limits().beginWatch(line.address);
-        request.run();
+        memory.keep();
+        moveTo(server.traffic.limits().beginWatch(line.address));
+    }
+
+    private void moveTo(Runnable other) {
+        Runnable before = place;
+        place = other;
+        before.run();
     }
 
     /** Fails if the call was cancelled or its time is up. Long work calls this regularly. */
@@ -302,7 +319,7 @@ final class Call implements Stream.Listener {
 
     /** Counts the call among the requests in progress. */
     void takePlace() {
-        place = server.traffic.limits().begin(line.address);
+        moveTo(server.traffic.limits().begin(line.address));
     }
 
     void admit(Guard admitted) {

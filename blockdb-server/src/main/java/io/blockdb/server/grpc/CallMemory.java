@@ -43,6 +43,16 @@ final class CallMemory {
         used -= bytes;
     }
 
+    /** Counts the bytes from now on as those that a client keeps, because the call may last for ever. */
+    synchronized void keep() {
+        if (account != null) {
+            MemoryBudget.Account kept = budget.forState();
+            kept.take(account.held(), "watchers with long keys");
+            account.close();
+            account = kept;
+        }
+    }
+
     /** One call of the largest size always fits if no other one takes memory. */
     private long counted(long bytes) {
         return Math.min(Math.max(0, bytes - FREE), budget.largest());

@@ -41,12 +41,16 @@ import org.jspecify.annotations.Nullable;
  * Takes the calls of all connections of HTTP/2, admits them, and runs their methods.
  *
  * <p>Each connection belongs to one of a few lanes. A lane runs short tasks one after the other, on a thread of the HTTP
- * server. So a put or a get changes its thread only once, and many of them share that change.
+ * server. So a put or a get needs no thread of its own, and many of them share each change of threads.
  *
  * <p>Threading: any thread.
  */
 public final class GrpcServer implements Http2Face {
     private static final long LOOK_MILLIS = 100;
+
+    /** The most calls that count neither as requests nor as watchers: health checks, and refusals that are not sent yet. */
+    private static final int OTHERS_MAX = 2_000;
+
     private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");
     private static final Pattern TYPE = Pattern.compile("application/grpc(\\+proto)?(;.*)?");
 
@@ -61,6 +65,8 @@ public final class GrpcServer implements Http2Face {
 
     private final Services services;
     private final List<Executor> lanes;
+    private final List<Executor> writers;
+    private final AtomicInteger others = new AtomicInteger();
     private final AtomicInteger connections = new AtomicInteger();
 
     private final Set<Call> calls = ConcurrentHashMap.newKeySet();
@@ -85,14 +91,20 @@ public final class GrpcServer implements Http2Face {
         this.waitsForMembers = gate.guard(new RequestFacts("", "", "", "", null), Caller.NOBODY, threads)
                 .store()
                 .waitsForMembers();
-        this.lanes = IntStream.range(0, Runtime.getRuntime().availableProcessors())
+        this.lanes = lanes(threads);
+        this.writers = lanes(threads);
+    }
+
+    private static List<Executor> lanes(Executor threads) {
+        return IntStream.range(0, Runtime.getRuntime().availableProcessors())
                 .<Executor>mapToObj(i -> new Answers(threads, 1))
                 .toList();
     }
 
     @Override
     public BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source) {
-        Line line = new Line(lanes.get(Math.floorMod(connections.getAndIncrement(), lanes.size())), source);
+        int number = Math.floorMod(connections.getAndIncrement(), lanes.size());
+        Line line = new Line(lanes.get(number), writers.get(number), source);
         return (stream, frame) -> begin(line, stream, frame);
     }
 
@@ -110,6 +122,13 @@ public final class GrpcServer implements Http2Face {
             return Stream.Listener.AUTO_DISCARD;
         }
 
+        if (others.get() >= OTHERS_MAX && stream.getSession().getStreams().size() > 1) {
+            // A connection with one call is served, so that a flood does not fail the probes of a supervisor.
+            stream.reset(
+                    new ResetFrame(stream.getId(), org.eclipse.jetty.http2.ErrorCode.REFUSED_STREAM_ERROR.code),
+                    Callback.NOOP);
+            return Stream.Listener.AUTO_DISCARD;
+        }
         String path = String.valueOf(request.getHttpURI().getPath());
         RequestFacts facts = new RequestFacts(
                 traffic.log().id(headers.get("x-request-id")),
@@ -159,6 +178,7 @@ public final class GrpcServer implements Http2Face {
         if (method.access() != Method.Access.OPEN || method.descriptor().isServerStreaming()) {
             call.takePlace();
         }
+
         return method;
     }
 
@@ -183,8 +203,17 @@ public final class GrpcServer implements Http2Face {
         if (method.access() != Method.Access.OPEN) {
             Caller caller = gate.admit(call.facts(), method.access() == Method.Access.READ);
             call.admit(gate.guard(call.facts(), caller, call.workers()));
+            if (method.descriptor().isClientStreaming()) {
+                call.memory().take(Http2Face.WINDOW); // Jetty holds that much while the call does not read.
+            }
         }
         return method.handler().handle(call);
+    }
+
+    /** Counts a new call until it gets a place among the requests, or ends. Run the result then. */
+    Runnable countOther() {
+        others.incrementAndGet();
+        return others::decrementAndGet;
     }
 
     void forget(Call call) {

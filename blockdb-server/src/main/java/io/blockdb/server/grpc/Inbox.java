@@ -107,8 +107,9 @@ final class Inbox {
 
     private static boolean fill(ByteBuffer to, ByteBuffer from) {
         int length = Math.min(to.remaining(), from.remaining());
-        from.get(to.array(), to.position(), length);
-        return !to.position(to.position() + length).hasRemaining();
+        to.put(from.slice(from.position(), length));
+        from.position(from.position() + length);
+        return !to.hasRemaining();
     }
 
     private int admit(long length) {

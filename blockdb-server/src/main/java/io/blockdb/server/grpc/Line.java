@@ -10,6 +10,9 @@ final class Line {
     /** Runs their short tasks, one at a time and in order. It must never wait. */
     final Executor lane;
 
+    /** As the lane, for handing writes to the engine. That waits while the disk is behind, and reads go on. */
+    final Executor writer;
+
     /** The client's address. */
     final String source;
 
@@ -22,7 +25,8 @@ final class Line {
     private final Queue<Runnable> writes = new ConcurrentLinkedQueue<>();
     private boolean scheduled;
 
-    Line(Executor lane, String source) {
+    Line(Executor lane, Executor writer, String source) {
+        this.writer = writer;
         this.lane = lane;
         this.source = source;
         this.address = Sources.of(source);

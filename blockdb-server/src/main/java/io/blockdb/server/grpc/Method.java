@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param descriptor its definition in a proto file
  * @param access how its caller is admitted
- * @param quick whether its handler never blocks, unless there are shards
+ * @param quick whether its handler waits for nothing but room in the queue of commits, unless there are shards
  * @param handler does its work
  */
 record Method(MethodDescriptor descriptor, Access access, boolean quick, Handler handler) {
@@ -79,7 +79,7 @@ record Method(MethodDescriptor descriptor, Access access, boolean quick, Handler
         return new Method(descriptor, access, false, handler);
     }
 
-    /** The same method, for a handler that never blocks unless there are shards. It then needs no thread of its own. */
+    /** The same method as a {@link #quick} one. It then needs no thread of its own. */
     Method quickly() {
         return new Method(descriptor, access, true, handler);
     }

@@ -1,6 +1,8 @@
 package io.blockdb.server.grpc;
 
 import com.google.protobuf.Descriptors.FileDescriptor;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
 import io.blockdb.v1.BlockDbProto;
 import io.blockdb.v1.standard.ErrorResponse;
 import io.blockdb.v1.standard.FileDescriptorResponse;
@@ -20,6 +22,8 @@ final class ReflectionMethod {
     private static final List<FileDescriptor> FILES =
             List.of(BlockDbProto.getDescriptor(), HealthProto.getDescriptor(), ReflectionProto.getDescriptor());
 
+    private static final int REQUESTS_MAX = 200;
+
     private ReflectionMethod() {}
 
     static Method method() {
@@ -30,10 +34,22 @@ final class ReflectionMethod {
                         .getMethods()
                         .get(0),
                 Method.Access.OPEN,
-                call -> call.repeat(() -> call.receive(ServerReflectionRequest.parser())
-                        .thenCompose(next -> next.isEmpty()
-                                ? CompletableFuture.completedFuture(false)
-                                : call.send(answer(next.get().message())).thenApply(sent -> true))));
+                call -> serve(call, REQUESTS_MAX));
+    }
+
+    /** Reads without waiting for the client, so that a stranger's requests never pile up. The answers stay counted. */
+    private static CompletableFuture<Void> serve(Call call, int left) {
+        return call.receive(ServerReflectionRequest.parser()).thenCompose(next -> {
+            if (next.isEmpty()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            if (left == 0) {
+                throw new StoreException(
+                        ErrorCode.TOO_LARGE, "a call takes " + REQUESTS_MAX + " questions: call again");
+            }
+            CompletableFuture<Void> unused = call.send(answer(next.get().message()));
+            return serve(call, left - 1);
+        });
     }
 
     private static ServerReflectionResponse answer(ServerReflectionRequest request) {

@@ -84,6 +84,6 @@ record WriteMethods(Asked asked) {
         if (!request.getRequestId().isEmpty()) {
             call.markRepeatable();
         }
-        return store.write(batch, call.workers()).thenApply(Messages::commit);
+        return store.write(batch, call.answers()).thenApply(Messages::commit);
     }
 }

@@ -112,7 +112,7 @@ final class WriteStream {
         boolean repeatable = !batch.getRequestId().isEmpty();
         CompletableFuture<StreamWriteResponse> result = call.work(() -> {
                     GuardedStore store = call.guard().store();
-                    return store.write(asked.batch(store, batch), call.workers());
+                    return store.write(asked.batch(store, batch), call.answers());
                 })
                 .handle((written, failure) -> {
                     StreamWriteResponse.Builder answer = StreamWriteResponse.newBuilder();

@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
 final class Http2Connections extends AbstractHTTP2ServerConnectionFactory implements ConnectionFactory.Upgrading {
     private static final int STREAMS_MAX = 1_000;
 
-    /** What a client may send ahead on one call. */
-    private static final int STREAM_WINDOW = 256 << 10;
+    /** Each call keeps its headers, and those of gRPC have no keys in them. */
+    private static final int HEADER_BYTES_MAX = 16 << 10;
 
     /** A few calls that must wait do not stop the others of their connection. */
-    private static final int CONNECTION_WINDOW = 16 * STREAM_WINDOW;
+    private static final int CONNECTION_WINDOW = 16 * Http2Face.WINDOW;
 
     /**
      * Pings, cancellations and empty frames of one connection in a second. Jetty's 128 are too few: gRPC's clients
@@ -48,11 +48,12 @@ final class Http2Connections extends AbstractHTTP2ServerConnectionFactory implem
 
     /** @param tls whether the port accepts only TLS */
     Http2Connections(HttpConfiguration http, Http2Face grpc, boolean tls) {
-        super(http, "h2c");
+        super(new HttpConfiguration(http), "h2c");
+        getHttpConfiguration().setRequestHeaderSize(Math.min(HEADER_BYTES_MAX, http.getRequestHeaderSize()));
         this.grpc = grpc;
         this.tls = tls;
         setMaxConcurrentStreams(STREAMS_MAX);
-        setInitialStreamRecvWindow(STREAM_WINDOW);
+        setInitialStreamRecvWindow(Http2Face.WINDOW);
         setInitialSessionRecvWindow(CONNECTION_WINDOW);
         setStreamIdleTimeout(-1); // gRPC limits the time of its calls.
         setConnectProtocolEnabled(false);

@@ -153,7 +153,7 @@ public final class HttpServer implements AutoCloseable {
                 ? new ServerConnector(server, new KeyPathConnectionFactory(http, headers))
                 : tls.connector(server, http);
         if (grpc != null) {
-            made.addConnectionFactory(new Http2Connections(new HttpConfiguration(http), grpc, tls != null));
+            made.addConnectionFactory(new Http2Connections(http, grpc, tls != null));
         }
         made.setHost(settings.host());
         made.setPort(settings.port());

@@ -7,6 +7,9 @@ import org.eclipse.jetty.http2.frames.HeadersFrame;
 /** A protocol over HTTP/2, on the port of the HTTP server. */
 @FunctionalInterface
 public interface Http2Face {
+    /** The bytes that a client may send ahead on one stream. */
+    int WINDOW = 256 << 10;
+
     /**
      * Called for each new connection. The result takes each of its streams, and must not block.
      *

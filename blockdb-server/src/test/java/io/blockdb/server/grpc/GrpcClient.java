@@ -71,6 +71,7 @@ final class GrpcClient implements AutoCloseable {
         this(
                 Grpc.newChannelBuilderForAddress("127.0.0.1", port, credentials)
                         .proxyDetector(address -> null)
+                        .disableRetry()
                         .maxInboundMessageSize(16 << 20)
                         .build(),
                 null,
@@ -222,6 +223,10 @@ final class GrpcClient implements AutoCloseable {
             } catch (IOException | InterruptedException e) {
                 throw new AssertionError(e);
             }
+        }
+
+        boolean hasEvents() {
+            return !events.isEmpty();
         }
 
         List<A> rest() {

@@ -38,8 +38,12 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -85,6 +89,7 @@ final class GrpcLimitsTest {
     }
 
     @Test
+    @Tag("full")
     void aClientThatNeitherReadsNorSendsIsGivenUp() throws Exception {
         try (TrialServer server =
                         new TrialServer(directory, Map.of("limits.idle_timeout", "1s", "limits.body_timeout", "1s"));
@@ -134,6 +139,7 @@ final class GrpcLimitsTest {
     }
 
     @Test
+    @Tag("full")
     void aStreamOfWritesIsNotReadWhileItsBatchesWait() throws Exception {
         try (TrialServer server = new TrialServer(directory, Map.of());
                 GrpcClient client = new GrpcClient(server.port())) {
@@ -208,6 +214,32 @@ final class GrpcLimitsTest {
                     .send(HealthCheckRequest.newBuilder())
                     .end()
                     .next());
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void healthChecksThatNeverEndAreLimitedAndDoNotStopOthers() throws Exception {
+        try (RunningServer server = new RunningServer(directory, Map.of("limits.body_timeout", "1h"));
+                GrpcClient probe = new GrpcClient(server.port())) {
+            List<GrpcClient> flood = Stream.generate(() -> new GrpcClient(server.port()))
+                    .limit(3)
+                    .toList();
+            try {
+                List<Exchange<HealthCheckResponse>> checks = new ArrayList<>();
+                for (int i = 0; i < 2_100; i++) {
+                    checks.add(flood.get(i % flood.size())
+                            .open("grpc.health.v1.Health/Check", HealthCheckResponse.parser()));
+                }
+                await("some are refused", () -> checks.stream().anyMatch(Exchange::hasEvents));
+
+                assertNotNull(probe.open("grpc.health.v1.Health/Check", HealthCheckResponse.parser())
+                        .send(HealthCheckRequest.newBuilder())
+                        .end()
+                        .next());
+            } finally {
+                flood.forEach(GrpcClient::close);
+            }
         }
     }
 

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 final class RelayedRightsTest {
     @Test
+    @Tag("full")
     void theHolderOfTheShardChecksTheCaller(@TempDir Path temp) throws Exception {
         String adminId;
         String admin;

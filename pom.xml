@@ -50,6 +50,7 @@
     <forkCount>2</forkCount>
     <excludedGroups>full,soak</excludedGroups>
     <blockdb.full>false</blockdb.full>
+    <blockdb.soak>false</blockdb.soak>
     <!-- The tests of all modules note here which of them were skipped, and why. -->
     <blockdb.skipped>${maven.multiModuleProjectDirectory}/target/skipped-tests.txt</blockdb.skipped>
 
@@ -393,6 +394,7 @@
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <blockdb.full>${blockdb.full}</blockdb.full>
+              <blockdb.soak>${blockdb.soak}</blockdb.soak>
               <blockdb.skipped>${blockdb.skipped}</blockdb.skipped>
             </systemPropertyVariables>
           </configuration>
@@ -406,6 +408,7 @@
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <blockdb.full>${blockdb.full}</blockdb.full>
+              <blockdb.soak>${blockdb.soak}</blockdb.soak>
               <blockdb.skipped>${blockdb.skipped}</blockdb.skipped>
             </systemPropertyVariables>
           </configuration>
@@ -852,6 +855,7 @@
       <properties>
         <excludedGroups/>
         <blockdb.full>true</blockdb.full>
+        <blockdb.soak>true</blockdb.soak>
         <blockdb.jvm.tests>-Xmx1g</blockdb.jvm.tests>
       </properties>
     </profile>

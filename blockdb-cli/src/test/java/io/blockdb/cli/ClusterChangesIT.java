@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Packaged servers join and leave a cluster while clients write, and no request of a client fails. */
 @Timeout(300)
-@Tag("full")
+@Tag("soak")
 final class ClusterChangesIT {
     private static final int WRITERS = 4;
 

@@ -123,7 +123,7 @@ final class ClusterIT {
 
     /** An operator can prove an erasure: the value is in no file of any member, also of one that was away. */
     @Test
-    @Tag("full")
+    @Tag("soak")
     void anErasedValueIsInNoFileOfAnyMember() throws Exception {
         List<ClusterMember> members = ClusterMember.prepare(3, temp);
         try {

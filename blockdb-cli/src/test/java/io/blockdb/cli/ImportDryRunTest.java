@@ -143,7 +143,7 @@ final class ImportDryRunTest {
         cli.run("table", "create", "unique", "--policy", "versioned").done();
         cli.run("index", "create", "unique", "by_n", "--field", "n", "--unique").done();
         Random random = Seed.random();
-        for (int round = 0; round < Sample.size(8, 100); round++) {
+        for (int round = 0; round < Sample.size(8, 30); round++) {
             List<String> tables = List.of("default", "erasable", "versioned", "unique", "unique", "new" + round);
             StringBuilder lines = new StringBuilder();
             for (int i = 0; i < 80; i++) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Repeatedly kills the packaged program with SIGKILL while it writes to one database. No acknowledged write may be
  * missing, no write may be incomplete, and the ledger must verify. {@code -Dblockdb.kill.rounds} makes it longer.
  */
-@Tag("full")
+@Tag("soak")
 final class KillLoopIT {
     private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 10);
     private static final int BATCH_SIZE = 50;

@@ -229,6 +229,7 @@ final class ServerConnectionsIT {
 
     /** An idle connection that was used before needs little memory. */
     @Test
+    @Tag("soak")
     void thousandsOfConnectionsThatAreKept() throws IOException {
         for (int i = 0; i < 2_000; i++) {
             Socket socket = open();
@@ -241,6 +242,7 @@ final class ServerConnectionsIT {
 
     /** The whole answer is larger than the heap, so it is sent in parts. */
     @Test
+    @Tag("soak")
     void aHistoryLargerThanTheHeap() {
         byte[] value = new byte[4 * MIB];
         try (BlockDbClient client = server.client().build()) {

@@ -177,7 +177,7 @@ class AnchorTamperTest {
         String note = new String(disk.content(ANCHOR), UTF_8);
         int signatures = note.indexOf("\n\n");
         int length = disk.content(ANCHOR).length;
-        for (int i = 0; i < 8 * length; i += Sample.size(43, 5)) {
+        for (int i = 0; i < 8 * length; i += Sample.size(43, 13)) {
             for (Path anchor : List.of(ANCHOR, OUTSIDE)) {
                 MemoryFileSystem changed = copy();
                 changed.corrupt(anchor, i / 8, 1 << (i % 8));

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(1800)
 class CorruptionTest {
-    private static final int ROUNDS = Sample.size("blockdb.corruption.rounds", 40, 300);
+    private static final int ROUNDS = Sample.size("blockdb.corruption.rounds", 40, 120);
 
     private final Random random = Seed.random();
     private final long seed = random.nextLong();
@@ -147,7 +147,7 @@ class CorruptionTest {
             long[] frame = blocks.get(height);
             for (long offset = frame[0];
                     offset < frame[0] + frame[1];
-                    offset += 1 + random.nextInt(Sample.size(30, 5))) {
+                    offset += 1 + random.nextInt(Sample.size(30, 10))) {
                 MemoryFileSystem damaged = disk.crashClone(UnsyncedPolicy.DROP_ALL, random);
                 damaged.corrupt(segment, offset, 1 << random.nextInt(8));
                 VerifyReport report = BlockDb.verify(

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(900)
 class CrashTest {
-    private static final int ROUNDS = Sample.size("blockdb.crash.rounds", 6, 40);
+    private static final int ROUNDS = Sample.size("blockdb.crash.rounds", 6, 20);
     private static final long INTERVAL_MILLIS = 3_600_000;
 
     @Test

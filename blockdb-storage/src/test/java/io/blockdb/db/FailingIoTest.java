@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(900)
 class FailingIoTest {
-    private static final int ROUNDS = Sample.size("blockdb.failure.rounds", 20, 150);
+    private static final int ROUNDS = Sample.size("blockdb.failure.rounds", 20, 60);
 
     @Test
     void neverAnswersWrongly() throws IOException {

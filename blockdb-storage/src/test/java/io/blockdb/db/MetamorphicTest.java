@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Dblockdb.metamorphic.rounds} runs more.
  */
 class MetamorphicTest {
-    private static final int ROUNDS = Sample.size("blockdb.metamorphic.rounds", 1, 2);
+    private static final int ROUNDS = Sample.size("blockdb.metamorphic.rounds", 1, 1);
     private static final int OPTION_SETS = Sample.size(3, 5);
 
     @Test

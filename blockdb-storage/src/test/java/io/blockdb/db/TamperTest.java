@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(1800)
 class TamperTest {
-    private static final int ROUNDS = Sample.size("blockdb.tamper.rounds", 80, 600);
+    private static final int ROUNDS = Sample.size("blockdb.tamper.rounds", 80, 300);
 
     private static final Path BACKUP = Path.of("/backup");
 

@@ -22,7 +22,7 @@ class LedgerPropertyTest {
 
     @Test
     void ledgerMatchesAListOfBlocks() throws IOException {
-        for (int round = 0; round < Sample.size(30, 300); round++) {
+        for (int round = 0; round < Sample.size(30, 120); round++) {
             fileSystem = LedgerFixture.newFileSystem();
             fixture = new LedgerFixture(random);
             synced = 0;

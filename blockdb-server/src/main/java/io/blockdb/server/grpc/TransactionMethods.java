@@ -49,9 +49,7 @@ record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nod
         checkEnabled();
         Steps steps = new Steps(this, call);
         CompletableFuture<Void> all = call.repeat(steps::next);
-        return all.handle((done, failure) -> steps.abandon())
-                .thenCompose(abandoned -> abandoned)
-                .thenCompose(abandoned -> all);
+        return all.handle((done, failure) -> steps).thenCompose(Steps::abandon).thenCompose(abandoned -> all);
     }
 
     private CompletableFuture<ResolveTransactionResponse> resolve(Call call, ResolveTransactionRequest request) {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.zip.CRC32C;
@@ -118,8 +119,8 @@ final class WriteStream {
                     StreamWriteResponse.Builder answer = StreamWriteResponse.newBuilder();
                     return (failure == null
                                     ? answer.setCommit(Messages.commit(written))
-                                    : answer.setError(
-                                            call.explain(failure, repeatable).error()))
+                                    : answer.setError(Objects.requireNonNull(
+                                            call.explain(failure, repeatable).error())))
                             .build();
                 });
         answered = answered.thenAcceptBothAsync(result, (before, answer) -> answer(answer, keys, memory), call.lane());

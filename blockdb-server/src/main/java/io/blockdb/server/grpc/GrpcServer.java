@@ -114,7 +114,7 @@ public final class GrpcServer implements Http2Face {
         String type = headers.get(HttpHeader.CONTENT_TYPE);
         if (!HttpMethod.POST.is(request.getMethod())
                 || type == null
-                || !TYPE.matcher(type).matches()) {
+                || !(type.equals("application/grpc") || TYPE.matcher(type).matches())) {
             // The routes need HTTP/1.1, and clients that know this error try that by themselves.
             stream.reset(
                     new ResetFrame(stream.getId(), org.eclipse.jetty.http2.ErrorCode.HTTP_1_1_REQUIRED_ERROR.code),

@@ -115,7 +115,7 @@ final class Outbox {
                     new HTTP2Stream.FrameList(headers(fields(), false), data, last == null ? null : trailers(last)),
                     done);
         } else if (last != null) {
-            stream.headers(first ? headers(last.addTo(fields()), true) : trailers(last), done);
+            stream.headers(first ? headers(withStatus(fields(), last), true) : trailers(last), done);
         }
     }
 
@@ -148,7 +148,12 @@ final class Outbox {
     }
 
     private HttpFields.Mutable fields() {
-        return HttpFields.build(4).add(TYPE).add(ENCODINGS).add("x-request-id", id);
+        return HttpFields.build(2).add(TYPE).add(ENCODINGS);
+    }
+
+    /** Only a failure names its request. A header that is new each time is slow to encode. */
+    private HttpFields withStatus(HttpFields.Mutable fields, Status last) {
+        return last.addTo(last.error() == null ? fields : fields.add("x-request-id", id));
     }
 
     private HeadersFrame headers(HttpFields fields, boolean last) {
@@ -158,7 +163,7 @@ final class Outbox {
 
     private HeadersFrame trailers(Status last) {
         return new HeadersFrame(
-                stream.getId(), new MetaData(HttpVersion.HTTP_2, last.addTo(HttpFields.build(1))), null, true);
+                stream.getId(), new MetaData(HttpVersion.HTTP_2, withStatus(HttpFields.build(1), last)), null, true);
     }
 
     private void written(List<Part> taken, int length, boolean last, boolean succeeded) {

@@ -42,7 +42,7 @@ class RemoteParityTest {
                 "server.port",
                 "0",
                 "server.shutdown_timeout",
-                "0",
+                "0s",
                 "database.data_dir",
                 temp.resolve("served").toString(),
                 "database.checkpoint_interval",

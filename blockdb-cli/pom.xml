@@ -163,6 +163,26 @@
               </arguments>
             </configuration>
           </execution>
+          <!-- With the class-data archive a command starts in half the time. That pays for the longer runs of tests. -->
+          <execution>
+            <id>class-data-archive</id>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <phase>pre-integration-test</phase>
+            <configuration>
+              <executable>sh</executable>
+              <arguments>
+                <argument>-c</argument>
+                <argument>test "$0" = false || "$1"</argument>
+                <argument>${blockdb.full}</argument>
+                <argument>${blockdb.distribution}/blockdb/bin/blockdb-cds</argument>
+              </arguments>
+              <environmentVariables>
+                <BLOCKDB_JAVA_HOME>${java.home}</BLOCKDB_JAVA_HOME>
+              </environmentVariables>
+            </configuration>
+          </execution>
           <!-- This module is built last, so the list is the last thing that the reader sees. -->
           <execution>
             <id>skipped-tests</id>

@@ -31,7 +31,7 @@ QUICK_START = "-Xmx400m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerification
 ENVIRONMENT = {
     **{name: value for name, value in os.environ.items() if not name.startswith("BLOCKDB_")},
     "BLOCKDB_JAVA_OPTS": f"{QUICK_START} -XX:TieredStopAtLevel=1",
-    "BLOCKDB_CDS": "off",
+    "BLOCKDB_CDS": "use",
 }
 ADMIN = ("ada", "correct hörse: battery")
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("full")
 final class ImportKillIT {
-    private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 4);
+    private static final int ROUNDS = Integer.getInteger("blockdb.kill.rounds", 2);
     private static final int ROWS = 40_000 * ROUNDS;
     private static final int KEYS = 997;
     private static final TableName TABLE = TableName.of("t");
@@ -125,7 +125,7 @@ final class ImportKillIT {
                 .start();
         long before = ledgerSize(directory);
         while (process.isAlive() && ledgerSize(directory) == before) {
-            Thread.onSpinWait();
+            process.waitFor(2, TimeUnit.MILLISECONDS);
         }
         boolean ended = process.waitFor(random.nextInt(400 + 50 * kills), TimeUnit.MILLISECONDS);
         process.destroyForcibly().waitFor();

@@ -25,7 +25,7 @@ final class Launched {
 
     private Launched() {}
 
-    /** Prepares a process whose standard error is discarded. */
+    /** Prepares a process whose standard error is discarded. It uses the class-data archive if the build made one. */
     static ProcessBuilder prepare(String... command) {
         ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().clear();
@@ -38,7 +38,7 @@ final class Launched {
                         "JAVA_HOME",
                         System.getProperty("java.home"),
                         "BLOCKDB_CDS",
-                        "off",
+                        "use",
                         "BLOCKDB_JAVA_OPTS",
                         SHORT_LIFE));
         return builder.redirectInput(new File("/dev/null")).redirectError(ProcessBuilder.Redirect.DISCARD);

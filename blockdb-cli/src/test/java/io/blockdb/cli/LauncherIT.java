@@ -122,6 +122,13 @@ final class LauncherIT {
 
     @Test
     @Tag("full")
+    void startsFromTheClassDataArchiveThatTheBuildHasMade() throws Exception {
+        assertTrue(loadedFrom(DISTRIBUTION).contains("shared objects file"));
+        assertFalse(loadedFrom(copy(temp.resolve("moved"))).contains("shared objects file"), "it does not fit there");
+    }
+
+    @Test
+    @Tag("soak")
     void startsFromTheClassDataArchiveUntilTheInstallationMoves() throws Exception {
         Path installed = copy(temp.resolve("installed"));
         Map<String, String> configured = new HashMap<>(environment());

@@ -110,7 +110,7 @@ final class ReadmeIT {
         String jdk = System.getProperty("java.home");
         environment.put("JAVA_HOME", jdk);
         environment.put("PATH", DISTRIBUTION.resolve("bin") + ":" + jdk + "/bin:" + environment.get("PATH"));
-        environment.put("BLOCKDB_CDS", "off");
+        environment.put("BLOCKDB_CDS", "use");
         environment.put("BLOCKDB_JAVA_OPTS", Launched.SHORT_LIFE);
         Process process = builder.start();
         if (!process.waitFor(10, TimeUnit.MINUTES)) {

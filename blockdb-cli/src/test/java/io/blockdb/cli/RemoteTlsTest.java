@@ -49,6 +49,7 @@ class RemoteTlsTest {
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
                                 .toString(),
                         "-J-XX:TieredStopAtLevel=1",
+                        "-J-Djdk.security.defaultKeySize=RSA:2048", // longer keys take seconds to make
                         "-genkeypair",
                         "-alias",
                         name,

@@ -335,8 +335,9 @@ final class ServerLauncherIT {
         List<String> command = new ArrayList<>(launcher);
         command.addAll(List.of("--port", "0", "--data-dir", temp.resolve("db").toString()));
         command.addAll(Arrays.asList(more));
-        Process process = Launched.prepare(command.toArray(String[]::new))
-                .directory(temp.toFile())
+        ProcessBuilder builder = Launched.prepare(command.toArray(String[]::new));
+        builder.environment().put("BLOCKDB_LOGGING_SLOW_REQUEST", "0s"); // on a busy machine any request is slow
+        Process process = builder.directory(temp.toFile())
                 .redirectError(temp.resolve("err").toFile())
                 .start();
         started.add(process);

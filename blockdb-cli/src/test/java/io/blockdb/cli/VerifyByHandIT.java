@@ -53,7 +53,7 @@ final class VerifyByHandIT {
                 .redirectErrorStream(true)
                 .redirectOutput(temp.resolve("output").toFile());
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
-        builder.environment().put("BLOCKDB_CDS", "off");
+        builder.environment().put("BLOCKDB_CDS", "use");
         Process process = builder.start();
         if (!process.waitFor(120, TimeUnit.SECONDS)) {
             process.destroyForcibly();

@@ -32,6 +32,7 @@ public record Identity(PrivateKey key, X509Certificate certificate) {
                         Path.of(System.getProperty("java.home"), "bin", "keytool")
                                 .toString(),
                         "-J-XX:TieredStopAtLevel=1",
+                        "-J-Djdk.security.defaultKeySize=RSA:2048", // longer keys take seconds to make
                         "-genkeypair",
                         "-alias",
                         "it",

@@ -166,6 +166,38 @@
           </execution>
         </executions>
       </plugin>
+      <!-- The generated classes are longer than the server's own. They are compiled apart, without checks, so that a
+           change of the server does not compile them again. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>messages</id>
+            <goals>
+              <goal>compile</goal>
+            </goals>
+            <phase>process-sources</phase>
+            <configuration>
+              <includes>
+                <include>io/blockdb/v1/**/*.java</include>
+              </includes>
+              <proc>none</proc>
+              <compilerArgs combine.self="override">
+                <arg>-XDstringConcat=inline</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <excludes>
+                <exclude>io/blockdb/v1/**</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

@@ -39,6 +39,7 @@ class ArchitectureTest {
             Map.entry("input", List.of()),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
+            Map.entry("bucket", List.of("io")),
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
             Map.entry("ledger", List.of("base", "io", "proof")),
@@ -70,6 +71,7 @@ class ArchitectureTest {
             "io", List.of("net.openhft..", "com.sun.nio.file.."),
             "input", List.of("com.fasterxml.jackson.core.."),
             "tls", List.of("javax.net.ssl.."),
+            "bucket", List.of("javax.xml.stream.."),
             "sstable", List.of("net.jpountz.."),
             "ledger", List.of("net.jpountz.."),
             "db", List.of("com.fasterxml.jackson.core.."));
@@ -219,10 +221,10 @@ class ArchitectureTest {
 
     @Test
     void timeAndRandomnessComeOnlyFromTheEnvironment() {
-        // Certificates are files of connections, not of a database.
+        // Certificates and credentials are files of connections, not of a database.
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls")
+                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls", "io.blockdb.bucket")
                 .should()
                 .dependOnClassesThat(DescribedPredicate.describe(
                         "are clocks or randomness",

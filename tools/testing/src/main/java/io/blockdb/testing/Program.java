@@ -30,6 +30,8 @@ public enum Program {
     REDIS_SERVER("redis-server", List.of("redis-server"), "--version"),
     /** The one of util-linux. That of BSD has other options. */
     SCRIPT("bsdutils", List.of("script"), "--version"),
+    /** An S3 server. Debian 12 lacks it. conda-forge has it as seaweedfs. */
+    SEAWEEDFS("", List.of("weed"), "version"),
     SHA256SUM("coreutils", List.of("sha256sum"), "--version"),
     SQLITE3("sqlite3", List.of("sqlite3"), "--version"),
     /** The package of its HTTP destination brings the program. Debian has it on the PATH of root only. */

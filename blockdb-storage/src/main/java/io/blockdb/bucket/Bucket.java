@@ -1,0 +1,95 @@
+package io.blockdb.bucket;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Named objects below one prefix of an S3 bucket, or in a directory. {@link Buckets#open} gives one.
+ *
+ * <p>A name is relative to the prefix. It consists of parts with {@code /} between them. No part is empty or starts with
+ * a dot. Listings are sorted by the names' bytes in UTF-8.
+ *
+ * <p>Every call ends within a time limit. A failure is an {@link IOException} that names the object and no secret.
+ *
+ * <p>Threading: all methods may be called from any thread.
+ */
+public interface Bucket {
+    /** Where the objects are, for messages. */
+    String url();
+
+    /**
+     * Stores an object durably, unless the name is taken. A call that failed may have stored it; repeating it is safe.
+     *
+     * @param lockedUntil until when nobody can delete this version (S3 Object Lock in compliance mode), or null. A
+     *     directory refuses it
+     * @return true if the name now has this content; false if it has other content, which stays
+     */
+    boolean put(String name, byte[] content, @Nullable Instant lockedUntil) throws IOException;
+
+    /** Stores an object without a lock. */
+    default boolean put(String name, byte[] content) throws IOException {
+        return put(name, content, null);
+    }
+
+    /**
+     * Reads an object.
+     *
+     * @param version an id from {@link #versions}, or null for the current version
+     * @param limit a larger object is a failure
+     * @return null if there is no such object or version
+     */
+    byte @Nullable [] get(String name, @Nullable String version, int limit) throws IOException;
+
+    /** Reads the current version of an object, or returns null. */
+    default byte @Nullable [] get(String name, int limit) throws IOException {
+        return get(name, null, limit);
+    }
+
+    /**
+     * Returns one page of the current objects whose names start with {@code prefix}.
+     *
+     * @param after only later names are listed; empty for the first page
+     * @return {@code limit} names, or fewer if there are no more
+     */
+    List<String> list(String prefix, String after, int limit) throws IOException;
+
+    /**
+     * Visits every version of the objects whose names start with {@code prefix}, also those that a later write or a
+     * delete hides. The order is not defined.
+     */
+    void versions(String prefix, Visitor visitor) throws IOException;
+
+    /**
+     * Deletes all versions of an object. An object that does not exist is no failure.
+     *
+     * @throws RefusedException if a lock or a missing right protects a version
+     */
+    void delete(String name) throws IOException;
+
+    /**
+     * One version of an object.
+     *
+     * @param id for {@link #get}
+     * @param deleteMarker whether it has no content, and only hides the versions before it
+     * @param time when it was written, by the clock of the bucket; null in a directory
+     */
+    record Version(
+            String name,
+            String id,
+            boolean deleteMarker,
+            @Nullable Instant time) {}
+
+    /** Takes the versions of a listing. It may call the bucket. */
+    interface Visitor {
+        void visit(Version version) throws IOException;
+    }
+
+    /** The bucket understood the request and refused it (HTTP status 4xx). Asking again does not help. */
+    final class RefusedException extends IOException {
+        RefusedException(String message) {
+            super(message);
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.blockdb.bucket;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.io.Environment;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/**
+ * Opens a {@link Bucket} by its URL: {@code s3://BUCKET/PREFIX}, or the path of a directory.
+ *
+ * <p>An S3 URL may end with {@code ?endpoint=URL&region=NAME&profile=NAME&timeout=SECONDS}. What it does not say comes
+ * from the variables and files of the AWS tools. Credentials come only from there.
+ */
+public final class Buckets {
+    /** The order of listings. */
+    static final Comparator<String> ORDER = Comparator.comparing(name -> name.getBytes(UTF_8), Arrays::compareUnsigned);
+
+    private static final Pattern SCHEME = Pattern.compile("(?s)[A-Za-z][A-Za-z0-9+.-]+://.*");
+    private static final Pattern NOT_A_NAME = Pattern.compile("(^|/)([./]|\\z)|[\\p{Cntrl}\\\\]");
+
+    private Buckets() {}
+
+    /** Whether the text is a URL, and not the path of a directory. */
+    public static boolean isUrl(String text) {
+        return SCHEME.matcher(text).matches();
+    }
+
+    /**
+     * Checks the form of a URL. Reads no file and sends nothing.
+     *
+     * @throws IllegalArgumentException with a message for the user
+     */
+    public static void check(String url) {
+        if (isUrl(url)) {
+            S3Url.parse(url);
+        } else if (url.isBlank() || url.indexOf('\0') >= 0) {
+            throw new IllegalArgumentException("expected s3://BUCKET/PREFIX or the path of a directory");
+        }
+    }
+
+    /**
+     * Opens a bucket. Sends nothing yet, so missing credentials are a failure of the first call.
+     *
+     * @param variables the environment variables of the process
+     * @throws IllegalArgumentException if the URL has the wrong form
+     */
+    public static Bucket open(String url, Map<String, String> variables) {
+        check(url);
+        return isUrl(url) ? new S3Bucket(S3Url.parse(url), variables) : directory(Environment.system(), Path.of(url));
+    }
+
+    /** Opens a directory as a bucket. The first {@code put} creates it. */
+    public static Bucket directory(Environment environment, Path directory) {
+        return new DirectoryBucket(environment, directory.toAbsolutePath());
+    }
+
+    static boolean isName(String name) {
+        return !NOT_A_NAME.matcher(name).find();
+    }
+
+    static String checkName(String name) {
+        if (!isName(name)) {
+            throw new IllegalArgumentException("in a prefix or the name of an object, no part between slashes may be"
+                    + " empty, start with a dot, or have a backslash or control character");
+        }
+        return name;
+    }
+}

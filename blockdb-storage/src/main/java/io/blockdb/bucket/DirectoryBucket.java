@@ -1,0 +1,168 @@
+package io.blockdb.bucket;
+
+import io.blockdb.io.Environment;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.ReadableFile;
+import io.blockdb.io.WritableFile;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** A directory with one file for each object. A file gets its name when it is complete and synced. */
+final class DirectoryBucket implements Bucket {
+    private static final String UNFINISHED = ".unfinished-";
+    private static final String ONLY_VERSION = "null";
+    private static final int PAGE = 1000;
+
+    private final FileSystem files;
+    private final Path root;
+
+    DirectoryBucket(Environment environment, Path root) {
+        this.files = environment.fileSystem();
+        this.root = root;
+    }
+
+    @Override
+    public String url() {
+        return root.toString();
+    }
+
+    @Override
+    public boolean put(String name, byte[] content, @Nullable Instant lockedUntil) throws IOException {
+        if (lockedUntil != null) {
+            throw new RefusedException(root + " is a directory, which cannot lock objects. Use an S3 bucket");
+        }
+        Path file = root.resolve(Buckets.checkName(name));
+        Path directory = parent(file);
+        create(directory);
+        boolean written = !files.exists(file) && write(file, content);
+        files.syncDirectory(directory);
+        return written || (files.size(file) == content.length && Arrays.equals(get(name, content.length), content));
+    }
+
+    private void create(Path directory) throws IOException {
+        if (!files.isDirectory(directory)) {
+            create(parent(directory));
+            files.createDirectories(directory);
+            files.syncDirectory(parent(directory));
+        }
+    }
+
+    private static Path parent(Path path) {
+        return Objects.requireNonNull(path.getParent());
+    }
+
+    private boolean write(Path file, byte[] content) throws IOException {
+        Path unfinished = file.resolveSibling(UNFINISHED + UUID.randomUUID());
+        try {
+            try (WritableFile out = files.create(unfinished)) {
+                out.write(0, content, 0, content.length);
+                out.sync();
+            }
+            // Only a link fails if the name is taken. Without links, a second writer could come in between.
+            if (!files.link(unfinished, file)) {
+                if (files.exists(file)) {
+                    return false;
+                }
+                files.rename(unfinished, file);
+            }
+            return true;
+        } catch (FileAlreadyExistsException taken) {
+            return false;
+        } finally {
+            if (files.exists(unfinished)) {
+                files.delete(unfinished);
+            }
+        }
+    }
+
+    @Override
+    public byte @Nullable [] get(String name, @Nullable String version, int limit) throws IOException {
+        Path file = root.resolve(Buckets.checkName(name));
+        if (version != null && !version.equals(ONLY_VERSION)) {
+            return null;
+        }
+        try (ReadableFile in = files.openForReading(file)) {
+            long size = in.size();
+            if (size > limit) {
+                throw new IOException(file + " is longer than expected: " + size + " bytes, not at most " + limit);
+            }
+            byte[] content = new byte[(int) size];
+            int read = in.read(0, content, 0, content.length);
+            return read == content.length ? content : Arrays.copyOf(content, read);
+        } catch (NoSuchFileException absent) {
+            return null;
+        }
+    }
+
+    @Override
+    public List<String> list(String prefix, String after, int limit) throws IOException {
+        List<String> names = new ArrayList<>();
+        String start = prefix.substring(0, prefix.lastIndexOf('/') + 1);
+        if (files.isDirectory(root.resolve(start))) {
+            collect(start, prefix, after, limit, names);
+        }
+        return names;
+    }
+
+    /** @param directory empty, or ends with a slash */
+    private void collect(String directory, String prefix, String after, int limit, List<String> names)
+            throws IOException {
+        List<String> children = new ArrayList<>();
+        for (String child : files.list(root.resolve(directory))) {
+            String name = directory + child;
+            if (name.startsWith(prefix) && Buckets.isName(child)) {
+                children.add(files.isDirectory(root.resolve(name)) ? name + "/" : name);
+            }
+        }
+        children.sort(Buckets.ORDER);
+        for (String name : children) {
+            boolean later = Buckets.ORDER.compare(name, after) > 0;
+            if (names.size() == limit) {
+                return;
+            } else if (name.endsWith("/") && (later || after.startsWith(name))) {
+                collect(name, prefix, after, limit, names);
+            } else if (later) {
+                names.add(name);
+            }
+        }
+    }
+
+    @Override
+    public void versions(String prefix, Visitor visitor) throws IOException {
+        for (List<String> page = list(prefix, "", PAGE);
+                !page.isEmpty();
+                page = list(prefix, page.get(page.size() - 1), PAGE)) {
+            for (String name : page) {
+                visitor.visit(new Version(name, ONLY_VERSION, false, null));
+            }
+        }
+    }
+
+    /** Also deletes what interrupted writes have left in the same directory, because it may be the same content. */
+    @Override
+    public void delete(String name) throws IOException {
+        Path file = root.resolve(Buckets.checkName(name));
+        Path directory = parent(file);
+        if (!files.isDirectory(directory)) {
+            return;
+        }
+        for (String child : files.list(directory)) {
+            if (child.startsWith(UNFINISHED)) {
+                files.delete(directory.resolve(child));
+            }
+        }
+        if (files.exists(file)) {
+            files.delete(file);
+        }
+        files.syncDirectory(directory);
+    }
+}

@@ -1,0 +1,200 @@
+package io.blockdb.testing;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URLDecoder;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An S3 server in memory, which starts at once. It has conditional writes, versions and Object Lock. Its pages are short,
+ * so that tests meet their ends. It checks no signature. {@code BucketContract} holds it to what {@link Seaweed} does.
+ */
+public final class FakeS3 implements S3Server, AutoCloseable {
+    private static final int PAGE = 7;
+
+    private final HttpServer server;
+    private final Map<String, Content> buckets = new HashMap<>();
+    private boolean careless;
+    private long written;
+
+    /** The versions of a key are in the order of S3: newest first. */
+    private record Content(boolean locking, TreeMap<String, List<Stored>> keys) {}
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Stored(String id, byte @Nullable [] bytes, Instant time, Instant lockedUntil) {}
+
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    private record Reply(int status, byte[] body) {}
+
+    public FakeS3() throws IOException {
+        server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.createContext("/", exchange -> {
+            try (exchange) {
+                Reply reply = answer(exchange, exchange.getRequestBody().readAllBytes());
+                // On a connection that stays open, the body would wait for the acknowledgement of the head.
+                exchange.getResponseHeaders().set("Connection", "close");
+                exchange.sendResponseHeaders(reply.status, reply.body.length == 0 ? -1 : reply.body.length);
+                exchange.getResponseBody().write(reply.body);
+            }
+        });
+        server.start();
+    }
+
+    /** From now on, ignores conditions and locks and answers that all went well, as some real servers do. */
+    public synchronized void ignoreConditionsAndLocks() {
+        careless = true;
+    }
+
+    @Override
+    public int port() {
+        return server.getAddress().getPort();
+    }
+
+    @Override
+    public synchronized String newBucket(boolean locking) {
+        String name = "bucket-" + buckets.size();
+        buckets.put(name, new Content(locking, new TreeMap<>()));
+        return name;
+    }
+
+    @Override
+    public synchronized void overwrite(String bucket, String key, byte[] content) {
+        store(Objects.requireNonNull(buckets.get(bucket)), key, content, Instant.MIN);
+    }
+
+    @Override
+    public synchronized void hide(String bucket, String key) {
+        store(Objects.requireNonNull(buckets.get(bucket)), key, null, Instant.MIN);
+    }
+
+    private void store(Content bucket, String key, byte @Nullable [] bytes, Instant lockedUntil) {
+        List<Stored> versions = bucket.keys.computeIfAbsent(key, absent -> new ArrayList<>());
+        if (!bucket.locking) {
+            versions.clear();
+        }
+        if (bucket.locking || bytes != null) {
+            versions.add(0, new Stored(bucket.locking ? "v" + ++written : "null", bytes, Instant.now(), lockedUntil));
+        }
+    }
+
+    private synchronized Reply answer(HttpExchange exchange, byte[] body) {
+        String[] path = exchange.getRequestURI().getPath().split("/", 3);
+        Map<String, String> query = new HashMap<>();
+        for (String parameter : Objects.requireNonNullElse(
+                        exchange.getRequestURI().getRawQuery(), "")
+                .split("&", -1)) {
+            String[] pair = parameter.split("=", 2);
+            query.put(pair[0], pair.length == 1 ? "" : URLDecoder.decode(pair[1], UTF_8));
+        }
+        Content bucket = buckets.get(path[1]);
+        if (!String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"))
+                .contains("Credential=" + KEY_ID + "/")) {
+            return error(403, "InvalidAccessKeyId");
+        } else if (bucket == null) {
+            return error(404, "NoSuchBucket");
+        } else if (path[2].isEmpty()) {
+            return query.containsKey("versions") ? versions(bucket, query) : list(bucket, query);
+        }
+        List<Stored> versions = bucket.keys.getOrDefault(path[2], new ArrayList<>());
+        String id = query.get("versionId");
+        Stored found = versions.stream()
+                .filter(version -> id == null || version.id.equals(id))
+                .findFirst()
+                .orElse(null);
+        byte[] bytes = found == null ? null : found.bytes;
+        switch (exchange.getRequestMethod()) {
+            case "GET" -> {
+                return bytes == null ? error(404, "NoSuchKey") : new Reply(200, bytes);
+            }
+            case "PUT" -> {
+                String until = exchange.getRequestHeaders().getFirst("x-amz-object-lock-retain-until-date");
+                if (!careless && until != null && !bucket.locking) {
+                    return error(400, "InvalidRequest");
+                } else if (!careless
+                        && bytes != null
+                        && exchange.getRequestHeaders().containsKey("If-None-Match")) {
+                    return error(412, "PreconditionFailed");
+                }
+                store(bucket, path[2], body, until == null ? Instant.MIN : Instant.parse(until));
+                return new Reply(200, new byte[0]);
+            }
+            default -> {
+                if (!careless && found != null && found.lockedUntil.isAfter(Instant.now())) {
+                    return error(403, "AccessDenied");
+                }
+                versions.remove(found);
+                return new Reply(204, new byte[0]);
+            }
+        }
+    }
+
+    private static Reply list(Content bucket, Map<String, String> query) {
+        String after = query.getOrDefault("continuation-token", query.getOrDefault("start-after", ""));
+        int room = Math.min(PAGE, Integer.parseInt(query.getOrDefault("max-keys", "1000")));
+        StringBuilder page = new StringBuilder();
+        for (Map.Entry<String, List<Stored>> key :
+                bucket.keys.tailMap(after, false).entrySet()) {
+            if (key.getKey().startsWith(query.getOrDefault("prefix", ""))
+                    && !key.getValue().isEmpty()
+                    && key.getValue().get(0).bytes != null) {
+                page.append("<Contents>").append(field("Key", key.getKey())).append("</Contents>");
+                if (--room == 0) {
+                    page.append(field("IsTruncated", "true")).append(field("NextContinuationToken", key.getKey()));
+                    break;
+                }
+            }
+        }
+        return document(200, "ListBucketResult", page);
+    }
+
+    private static Reply versions(Content bucket, Map<String, String> query) {
+        String marker = query.getOrDefault("key-marker", "");
+        int room = PAGE;
+        StringBuilder page = new StringBuilder();
+        for (Map.Entry<String, List<Stored>> key : bucket.keys.tailMap(marker).entrySet()) {
+            boolean passed = !key.getKey().equals(marker);
+            for (Stored version : key.getValue()) {
+                if (passed && room > 0 && key.getKey().startsWith(query.getOrDefault("prefix", ""))) {
+                    String name = version.bytes == null ? "DeleteMarker" : "Version";
+                    page.append("<" + name + ">" + field("Key", key.getKey()) + field("VersionId", version.id))
+                            .append(field("LastModified", version.time.toString()) + "</" + name + ">");
+                    if (--room == 0) {
+                        page.append(field("IsTruncated", "true") + field("NextKeyMarker", key.getKey()))
+                                .append(field("NextVersionIdMarker", version.id));
+                    }
+                }
+                passed |= version.id.equals(query.get("version-id-marker"));
+            }
+        }
+        return document(200, "ListVersionsResult", page);
+    }
+
+    private static String field(String name, String text) {
+        return "<" + name + ">" + text.replace("&", "&amp;").replace("<", "&lt;") + "</" + name + ">";
+    }
+
+    private static Reply error(int status, String code) {
+        return document(status, "Error", field("Code", code));
+    }
+
+    private static Reply document(int status, String root, CharSequence content) {
+        return new Reply(status, ("<" + root + ">" + content + "</" + root + ">").getBytes(UTF_8));
+    }
+
+    @Override
+    public void close() {
+        server.stop(0);
+    }
+}

@@ -199,6 +199,32 @@ groups:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: erased values have been on disk for over an hour"
           description: "Overwriting them has failed. See the server's log."
 
+      - alert: BlockDBBackupStopped
+        expr: blockdb_backup_stopped == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }}: the continuous backup has stopped"
+          description: "The bucket may hold another history. GET /health gives the reason."
+
+      - alert: BlockDBBackupBehind
+        expr: blockdb_backup_lag_seconds > 600 or blockdb_backup_pending_erasures > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}: new blocks or erasures do not reach the continuous backup"
+          description: "GET /health gives the reason, unless the first upload is still running."
+
+      - alert: BlockDBBackupIdle
+        expr: max by (job) (blockdb_backup_enabled) > max by (job) (blockdb_backup_active)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No server of {{ $labels.job }} writes the continuous backup"
+          description: "The leader writes it. Give all members the same backup.url."
+
       - alert: BlockDBWarning
         expr: blockdb_warning == 1
         for: 1h

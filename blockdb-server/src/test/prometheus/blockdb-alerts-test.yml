@@ -139,6 +139,43 @@ tests:
               summary: "a (shard 2): a verification found damage"
               description: "Run blockdb-cli verify. docs/verify.md describes how to repair damage."
 
+  - name: one backup has stopped and falls behind, and nobody writes another one
+    interval: 1m
+    input_series:
+      - series: blockdb_backup_stopped{job="blockdb", instance="a"}
+        values: 0 0 1+0x20
+      - series: blockdb_backup_lag_seconds{job="blockdb", instance="a"}
+        values: 0+60x22
+      - series: blockdb_backup_enabled{job="other", instance="b"}
+        values: 1+0x22
+      - series: blockdb_backup_active{job="other", instance="b"}
+        values: 1+0x5 0+0x16
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BlockDBBackupStopped}
+      - {eval_time: 9m, alertname: BlockDBBackupBehind}
+      - {eval_time: 9m, alertname: BlockDBBackupIdle}
+      - eval_time: 20m
+        alertname: BlockDBBackupStopped
+        exp_alerts:
+          - exp_labels: {severity: critical, job: blockdb, instance: a}
+            exp_annotations:
+              summary: "a: the continuous backup has stopped"
+              description: "The bucket may hold another history. GET /health gives the reason."
+      - eval_time: 20m
+        alertname: BlockDBBackupBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: blockdb, instance: a}
+            exp_annotations:
+              summary: "a: new blocks or erasures do not reach the continuous backup"
+              description: "GET /health gives the reason, unless the first upload is still running."
+      - eval_time: 20m
+        alertname: BlockDBBackupIdle
+        exp_alerts:
+          - exp_labels: {severity: warning, job: other}
+            exp_annotations:
+              summary: "No server of other writes the continuous backup"
+              description: "The leader writes it. Give all members the same backup.url."
+
   - name: node2 restarts quickly, node3 stays behind, and its watchdog acts
     interval: 1m
     input_series:

@@ -54,6 +54,7 @@ class ArchitectureTest {
                             "access",
                             "locks",
                             "io",
+                            "bucket",
                             "memtable",
                             "sstable",
                             "ledger",

@@ -48,6 +48,7 @@ class ArchitectureTest {
                 "io.blockdb.access",
                 "io.blockdb.proof",
                 "io.blockdb.base",
+                "io.blockdb.bucket",
                 "io.blockdb.client",
                 "io.blockdb.client.wire",
                 "picocli..",

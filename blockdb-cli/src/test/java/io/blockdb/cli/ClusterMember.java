@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -32,6 +33,7 @@ final class ClusterMember implements AutoCloseable {
     private final int port;
     private final int raftPort;
     private final Path directory;
+    private final Map<String, String> variables = new HashMap<>();
     private Process process;
 
     private ClusterMember(String id, int port, int raftPort, Path directory) {
@@ -71,6 +73,11 @@ final class ClusterMember implements AutoCloseable {
 
     Path directory() {
         return directory;
+    }
+
+    /** More environment variables for its next start. A test may change them. */
+    Map<String, String> variables() {
+        return variables;
     }
 
     String url() {
@@ -121,6 +128,7 @@ final class ClusterMember implements AutoCloseable {
                 .redirectOutput(log().toFile());
         builder.command().addAll(List.of(arguments));
         builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx256m -XX:MaxDirectMemorySize=512m " + Launched.SHORT_LIFE);
+        builder.environment().putAll(variables);
         process = builder.start();
     }
 

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -40,6 +41,11 @@ final class ServerProcess implements AutoCloseable {
         return startWithHeap("256m", folder, more);
     }
 
+    /** As {@link #start(Path, String...)}, with more environment variables. */
+    static ServerProcess start(Path folder, Map<String, String> variables) throws IOException {
+        return launch("256m", folder, variables);
+    }
+
     /**
      * Starts a server, and waits until it listens.
      *
@@ -47,6 +53,11 @@ final class ServerProcess implements AutoCloseable {
      * @param folder the folder for its output; the database is in its folder {@code data}
      */
     static ServerProcess startWithHeap(String heap, Path folder, String... more) throws IOException {
+        return launch(heap, folder, Map.of(), more);
+    }
+
+    private static ServerProcess launch(String heap, Path folder, Map<String, String> variables, String... more)
+            throws IOException {
         List<String> command = new ArrayList<>(
                 List.of(SERVER, "--data-dir", folder.resolve("data").toString(), "--memtable-size", "8MB"));
         command.addAll(Arrays.asList(more));
@@ -58,6 +69,7 @@ final class ServerProcess implements AutoCloseable {
                 .directory(folder.toFile())
                 .redirectError(ProcessBuilder.Redirect.appendTo(err.toFile()));
         builder.environment().put("BLOCKDB_JAVA_OPTS", "-Xmx" + heap + " " + Launched.SHORT_LIFE);
+        builder.environment().putAll(variables);
         Process process = builder.start();
         BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
         for (String line = out.readLine(); line != null; line = out.readLine()) {

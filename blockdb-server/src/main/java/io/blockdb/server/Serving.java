@@ -14,6 +14,7 @@ import io.blockdb.server.grpc.Services;
 import io.blockdb.server.http.HttpServer;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
@@ -44,6 +45,7 @@ record Serving(
         Gate gate,
         MemoryBudget memory,
         Feed feed,
+        BackupTask backup,
         OpenTransactions transactions,
         GrpcServer grpc,
         HttpServer http,
@@ -70,6 +72,8 @@ record Serving(
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
         Feed feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
         feed.bindTo(metrics);
+        BackupTask backup = new BackupTask(node, config.backup());
+        backup.bindTo(metrics, warnings);
         metrics.gauge("blockdb_client_memory_bytes", "Memory that is held for clients.", memory::taken);
         metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);
         try {
@@ -84,7 +88,7 @@ record Serving(
             Monitoring monitoring = new Monitoring(metrics, warnings, Version.number(), System.nanoTime());
             OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
             Ledgers ledgers =
-                    Ledgers.of(node, clock, warnings, config.database().backupDir());
+                    Ledgers.of(node, clock, warnings, config.database().backupDir(), backup);
             Traffic traffic = Traffic.of(config, metrics);
             GrpcServer grpc = new GrpcServer(
                     config,
@@ -97,11 +101,13 @@ record Serving(
                             config, node, gate, memory, feed, transactions, ledgers, traffic, monitoring, clock)
                     .server(certificates, List.of(), config.server().enableGrpc() ? grpc : null)
                     .start();
-            return new Serving(config, node, gate, memory, feed, transactions, grpc, http, metrics, warnings, shown);
+            return new Serving(
+                    config, node, gate, memory, feed, backup, transactions, grpc, http, metrics, warnings, shown);
         } catch (RuntimeException | Error e) {
             try (node;
                     metrics;
-                    feed) {
+                    feed;
+                    backup) {
                 throw e;
             }
         }
@@ -149,7 +155,8 @@ record Serving(
     @Override
     public void close() throws IOException {
         try (metrics;
-                node) {
+                node;
+                backup) {
             feed.close();
             grpc.stop();
             http.close();

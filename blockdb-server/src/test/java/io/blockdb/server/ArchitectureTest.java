@@ -89,6 +89,7 @@ class ArchitectureTest {
             "org.slf4j..",
             "io.blockdb.access",
             "io.blockdb.base",
+            "io.blockdb.bucket",
             "io.blockdb.proof",
             "io.blockdb.service",
             "io.blockdb.tls",

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @hidden
  */
 @Internal
-public final class ShardBackups implements BackupSource {
+public final class ShardBackups implements BackupSource, BackupShard {
     private static final int PAGE_BYTES = 2 << 20;
 
     private final Path root;
@@ -57,6 +57,11 @@ public final class ShardBackups implements BackupSource {
                 environment.fileSystem(),
                 root,
                 new KnownBackups.Known(Path.of(directory), environment.clock().micros(), blocks - 1));
+        return sign(blocks);
+    }
+
+    @Override
+    public Signed sign(long blocks) throws IOException {
         try {
             return new Signed(signing.checkpointOf(blocks).note(), "");
         } catch (CannotSignException e) {
@@ -71,6 +76,14 @@ public final class ShardBackups implements BackupSource {
         } catch (CannotSignException unknown) {
             return null;
         }
+    }
+
+    @Override
+    public List<byte[]> syncedFrames(long from, long end) throws IOException {
+        if (open.ledger().syncedBlocks() < end) {
+            open.sync();
+        }
+        return frames(from, end);
     }
 
     @Override

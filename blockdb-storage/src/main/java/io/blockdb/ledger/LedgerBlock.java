@@ -271,7 +271,7 @@ public final class LedgerBlock {
     }
 
     /** Whether any value has a salt, so that it can be erased. */
-    boolean hasSaltedValues() {
+    public boolean hasSaltedValues() {
         for (int i = 0; i < entryCount(); i++) {
             if (BlockEntry.saltLength(frame, leafOffsets[i]) > 0) {
                 return true;
@@ -283,6 +283,13 @@ public final class LedgerBlock {
     /** A copy of the leaf data of an entry. */
     public byte[] leafBytes(int index) {
         return Arrays.copyOfRange(frame, leafOffsets[index], leafOffsets[index + 1]);
+    }
+
+    /** As {@link #leafBytes}, as if the entry were the last of its batch. */
+    public byte[] leafAlone(int index) {
+        byte[] leaf = leafBytes(index);
+        leaf[FLAGS_OFFSET] &= (byte) ~EntryLeaf.FLAG_JOINED;
+        return leaf;
     }
 
     /** The array with the full frame, to which the results of {@link #leaf} refer. It must not be modified. */
@@ -531,6 +538,11 @@ public final class LedgerBlock {
                 throw erasedWithoutEntry(i);
             }
         }
+    }
+
+    /** Removes all values that can be erased from this copy of the block. */
+    public void hideSaltedValues() throws IOException {
+        hideErased(sequence -> true);
     }
 
     /** Creates the exception for damage of this block. */

@@ -10,7 +10,7 @@ import net.jpountz.lz4.LZ4SafeDecompressor;
  * LZ4 compression of blocks. Data that does not shrink by at least an eighth is stored uncompressed. Works only on heap
  * arrays.
  */
-final class Lz4 {
+public final class Lz4 {
     /**
      * Shorter input is not compressed. That would save a few dozen bytes, but calling
      * the native code takes a tenth of the time of a commit with one small value.
@@ -27,7 +27,7 @@ final class Lz4 {
     }
 
     /** The space that {@link #compress} needs for {@code length} bytes. Incompressible data grows a little. */
-    static int bound(int length) {
+    public static int bound(int length) {
         return length + length / 255 + 16;
     }
 
@@ -37,7 +37,7 @@ final class Lz4 {
      * @return the compressed length, or 0 if compression saves too little; the content of {@code target} is then
      *     undefined
      */
-    static int compress(byte[] source, int at, int length, byte[] target, int targetAt) {
+    public static int compress(byte[] source, int at, int length, byte[] target, int targetAt) {
         if (length < LENGTH_MIN) {
             return 0;
         }
@@ -46,7 +46,7 @@ final class Lz4 {
     }
 
     /** Decompresses to exactly {@code rawLength} bytes. */
-    static byte[] decompress(String file, long offset, byte[] source, int at, int storedLength, int rawLength)
+    public static byte[] decompress(String file, long offset, byte[] source, int at, int storedLength, int rawLength)
             throws CorruptionException {
         byte[] raw = new byte[rawLength];
         int found;

@@ -1,15 +1,18 @@
 package io.blockdb.cli.backups;
 
+import io.blockdb.bucket.Buckets;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.proofs.SigningSource;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
@@ -19,6 +22,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -26,6 +30,7 @@ import picocli.CommandLine.Parameters;
 /** {@code backup}: copies the database into a directory, checked as it is written. */
 @Command(
         name = "backup",
+        subcommands = BackupVerifyCommand.class,
         description = "Copy the database to a directory, or bring a backup up to date.",
         footer = {
             "",
@@ -45,6 +50,9 @@ import picocli.CommandLine.Parameters;
             "A backup can be read like a database: blockdb-cli -d DIR get KEY, verify or export. 'restore' makes",
             "a new database from it. With --url the server writes the backup, and DIR is a name in the server's",
             "backup_dir. A cluster with shards writes one backup of all of them, with a directory for each.",
+            "",
+            "A server can also copy new blocks to S3 or a directory all the time: see [backup] url in its settings.",
+            "'backup verify' checks such a continuous backup.",
             "",
             "Examples:",
             "  blockdb-cli backup /mnt/backup/blockdb",
@@ -70,8 +78,14 @@ public final class BackupCommand extends BaseCommand {
     private static final List<Column> OF_SHARDS =
             List.of(Column.text("cut", ""), new Column("shards", "", Column.Kind.OBJECT));
 
-    @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty directory, or an earlier backup.")
-    private Path directory;
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "DIR",
+            description = "A new or empty directory, or an earlier backup.")
+    private @Nullable String named;
+
+    private Path directory = Path.of("");
 
     @Option(
             names = "--with-keys",
@@ -89,6 +103,13 @@ public final class BackupCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
+        if (named == null) {
+            throw new UsageException("DIR is missing");
+        }
+        if (Buckets.isUrl(named)) {
+            throw new UsageException("'backup' writes to a directory. For a bucket, set [backup] url of the server");
+        }
+        directory = PathText.of(named);
         if (withKeys || copy) {
             root().requireDirectory(
                             withKeys ? "--with-keys" : "--copy", "use it on the machine that has the" + " directory");

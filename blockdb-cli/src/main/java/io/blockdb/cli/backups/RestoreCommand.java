@@ -1,5 +1,7 @@
 package io.blockdb.cli.backups;
 
+import io.blockdb.base.TimeText;
+import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
@@ -10,20 +12,19 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.UsageException;
-import io.blockdb.cli.proofs.TrustedKeys;
+import io.blockdb.db.BucketReport;
+import io.blockdb.db.ContinuousBackup;
+import io.blockdb.db.CopyProgress;
 import io.blockdb.db.Restore;
 import io.blockdb.db.RestoreReport;
-import io.blockdb.proof.CheckpointVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.IntFunction;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -45,7 +46,11 @@ import picocli.CommandLine.Parameters;
             "",
             "A backup of a cluster with shards is restored as a whole. With --key, give the keys of every shard.",
             "",
+            "A continuous backup is named as in [backup] url of the server. With --at the new database is",
+            "read-only, because a write would fork the ledger. Values that were erased later stay erased.",
+            "",
             "Examples:",
+            "  blockdb-cli -d ./noon restore s3://books/blockdb --at 2026-06-30T12:00:00Z",
             "  blockdb-cli -d /var/lib/blockdb restore /mnt/backup/blockdb",
             "  blockdb-cli -d ./again restore /mnt/backup/blockdb --key \"$(cat blockdb.vkey)\""
         })
@@ -60,21 +65,22 @@ public final class RestoreCommand extends BaseCommand {
             Column.flag("trusted_key", ""),
             Column.flag("with_keys", ""));
 
-    @Parameters(index = "0", paramLabel = "BACKUP_DIR", description = "The directory of the backup.")
-    private Path backup;
+    /** What a continuous backup adds to {@link #COLUMNS}. */
+    private static final List<Column> OF_CONTINUOUS =
+            List.of(Column.time("newest_block", ""), Column.flag("read_only", ""), Column.number("later_erasures", ""));
+
+    @Parameters(index = "0", paramLabel = "BACKUP", description = "The directory of the backup, or s3://BUCKET/PREFIX.")
+    private String backup;
 
     @Option(
-            names = "--key",
-            paramLabel = "VKEY[,VKEY...]",
-            description = "Verifier key of a signer of the checkpoint, with its retired keys after commas. Give it"
-                    + " once for each signer.")
-    private List<String> signers = List.of();
+            names = "--at",
+            paramLabel = "HEIGHT|TIME",
+            converter = AtOption.Text.class,
+            description = "Restore a continuous backup only up to this block or time. With shards, give a time.")
+    private @Nullable AtOption at;
 
-    @Option(
-            names = "--threshold",
-            paramLabel = "K",
-            description = "How many of the signers must have signed; default:" + " 1.")
-    private @Nullable Integer threshold;
+    @Mixin
+    private BackupKeys keys;
 
     @Override
     protected List<OutputFormat> formats() {
@@ -88,85 +94,125 @@ public final class RestoreCommand extends BaseCommand {
         if (session().shared() != null) {
             throw new UsageException("the session has a database open: leave the session to restore another one");
         }
-        if (threshold != null && signers.isEmpty()) {
-            throw new UsageException("--threshold needs --key: it says how many of those signers must have signed");
-        }
-        if (Restore.hasShards(backup, root().options())) {
-            restoreShards(root().directory(), format);
-            return ExitCode.DONE;
-        }
-        CheckpointVerifier trusted =
-                signers.isEmpty() ? null : TrustedKeys.verifier(signers, threshold == null ? 1 : threshold);
+        BackupPlace place = new BackupPlace(backup);
         Path directory = root().directory();
-        RestoreReport report;
-        try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
-            report = Restore.restore(
-                    backup,
-                    directory,
-                    root().options(),
-                    trusted,
-                    (done, total) -> bar.showWithTimeLeft(done, total, Sizes.format(done)));
-        } catch (IOException e) {
-            UnfinishedCopy.report(e, directory.resolveSibling(directory.getFileName() + ".restoring"), messages());
-            throw e;
-        }
-        print(report, directory, format);
-        signatureNotes(report).forEach(messages()::note);
-        if (!report.withKeys()) {
-            messages()
-                    .note("the backup has no private key: nothing is signed until you put the key in keys/, or add a"
-                            + " new one with 'key rotate --lost'");
+        if (place.isContinuous(session())) {
+            restoreContinuous(place, directory, format);
+        } else if (at != null) {
+            throw new UsageException("--at needs a continuous backup. To read the past of this one, use --at with"
+                    + " 'get', 'scan' or 'export'");
+        } else if (Restore.hasShards(place.directory(), root().options())) {
+            List<RestoreReport> reports;
+            try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
+                reports = Restore.restoreShards(
+                        place.directory(), directory, root().options(), keys.verifiers(), progress(bar));
+            }
+            print(reports, directory, format, null);
+        } else {
+            print(List.of(restoreOne(place.directory(), directory)), directory, format, null);
         }
         return ExitCode.DONE;
     }
 
-    private void restoreShards(Path directory, OutputFormat format) throws IOException {
-        List<RestoreReport> reports;
-        try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
-            reports = Restore.restoreShards(
-                    backup,
-                    directory,
-                    root().options(),
-                    verifiers(),
-                    (done, total) -> bar.showWithTimeLeft(done, total, Sizes.format(done)));
-        }
-        IntFunction<Path> places = shard -> shard == 0 ? directory : directory.resolve("shards/" + shard);
-        if (format == OutputFormat.JSON) {
-            try (Rows rows =
-                    Rows.object(out(), List.of(COLUMNS.get(0), new Column("shards", "", Column.Kind.OBJECT)), false)) {
-                rows.add(
-                        directory.toAbsolutePath().normalize().toString(),
-                        ShardObjects.of(
-                                reports.size(), COLUMNS, shard -> cells(reports.get(shard), places.apply(shard))));
-            }
-        }
-        Map<String, List<Integer>> notes = new LinkedHashMap<>();
-        for (int shard = 0; shard < reports.size(); shard++) {
-            if (format != OutputFormat.JSON) {
-                print(reports.get(shard), places.apply(shard), format);
-            }
-            for (String note : signatureNotes(reports.get(shard))) {
-                notes.computeIfAbsent(note, unused -> new ArrayList<>()).add(shard);
-            }
-        }
-        notes.forEach((note, shards) ->
-                messages().note(shards.size() == reports.size() ? note : "shards " + shards + ": " + note));
-        messages()
-                .note(
-                        "the backup has no private keys: run 'key rotate --lost' on the directory of each shard, or put its key"
-                                + " in keys/ there. Then start a server on " + Text.printable(directory.toString())
-                                + " with --shards " + reports.size());
+    private static CopyProgress progress(ProgressBar bar) {
+        return (done, total) -> bar.showWithTimeLeft(done, total, Sizes.format(done));
     }
 
-    /** A verifier for each ledger that the signers belong to. */
-    private List<CheckpointVerifier> verifiers() {
-        return signers.stream()
-                .collect(Collectors.groupingBy(
-                        signer -> TrustedKeys.verifier(List.of(signer), 1).origin()))
-                .values()
-                .stream()
-                .map(ofLedger -> TrustedKeys.verifier(ofLedger, threshold == null ? 1 : threshold))
-                .toList();
+    private RestoreReport restoreOne(Path from, Path directory) throws IOException {
+        try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
+            return Restore.restore(from, directory, root().options(), keys.verifier(), progress(bar));
+        } catch (IOException e) {
+            UnfinishedCopy.report(e, directory.resolveSibling(directory.getFileName() + ".restoring"), messages());
+            throw e;
+        }
+    }
+
+    private void restoreContinuous(BackupPlace place, Path directory, OutputFormat format) throws IOException {
+        AtOption until = at;
+        if (until != null && until.cut() != null) {
+            throw new UsageException("--at: a restore takes no cut; give a time");
+        }
+        if (place.overlaps(directory)) {
+            throw new UsageException("the restored database needs its own directory, outside the backup");
+        }
+        BucketReport report;
+        try (ProgressBar bar = new ProgressBar(session(), "Restoring")) {
+            report = ContinuousBackup.restore(
+                    place.bucket(session()),
+                    directory,
+                    root().options(),
+                    keys.verifiers(),
+                    until == null || until.isTime() ? null : until.moment(),
+                    until != null && until.isTime() ? until.moment() : null,
+                    BackupPlace.progress(bar));
+        }
+        print(report.ledgers(), directory, format, report);
+        if (report.laterErasures() > 0) {
+            messages()
+                    .note("values that were erased later stay erased: new blocks at the end repeat "
+                            + Counts.format(report.laterErasures(), "erasure"));
+        }
+        String newest = "the newest restored block is of " + TimeText.of(report.time());
+        if (report.blocksLeftOut() > 0) {
+            messages()
+                    .note(newest + ", and the backup has " + Counts.format(report.blocksLeftOut(), "later block")
+                            + ". So the database is read-only. To write to it, which forks the ledger, delete "
+                            + Text.printable(directory.resolve("PAST").toString()));
+        } else {
+            messages()
+                    .note(
+                            newest + ". If the original wrote later ones, a write here forks the ledger: their"
+                                    + " receipts, anchors and witnesses will contradict it. Make sure that the original has stopped");
+        }
+        if (report.blocksLeftOut() > 0 || report.unfinished()) {
+            messages().note("a server on this directory cannot continue the backup: give it another prefix");
+        }
+    }
+
+    /** @param continuous null unless it was a continuous backup */
+    private void print(
+            List<RestoreReport> reports, Path directory, OutputFormat format, @Nullable BucketReport continuous)
+            throws IOException {
+        IntFunction<Path> places = shard -> shard == 0 ? directory : directory.resolve("shards/" + shard);
+        if (format == OutputFormat.JSON) {
+            printJson(reports, places, continuous);
+        } else {
+            for (int shard = 0; shard < reports.size(); shard++) {
+                print(reports.get(shard), places.apply(shard));
+            }
+        }
+        BackupKeys.notes(reports).forEach(messages()::note);
+        if (reports.size() > 1) {
+            messages()
+                    .note(
+                            "the backup has no private keys: run 'key rotate --lost' on the directory of each shard, or put its key"
+                                    + " in keys/ there. Then start a server on " + Text.printable(directory.toString())
+                                    + " with --shards " + reports.size());
+        } else if (!reports.get(0).withKeys()) {
+            messages()
+                    .note("the backup has no private key: nothing is signed until you put the key in keys/, or add a"
+                            + " new one with 'key rotate --lost'");
+        }
+    }
+
+    private void printJson(List<RestoreReport> reports, IntFunction<Path> places, @Nullable BucketReport continuous)
+            throws IOException {
+        List<Column> columns = new ArrayList<>(COLUMNS);
+        List<Object> cells = new ArrayList<>(cells(reports.get(0), places.apply(0)));
+        if (reports.size() > 1) {
+            columns.subList(1, columns.size()).clear();
+            cells.subList(1, cells.size()).clear();
+            columns.add(new Column("shards", "", Column.Kind.OBJECT));
+            cells.add(
+                    ShardObjects.of(reports.size(), COLUMNS, shard -> cells(reports.get(shard), places.apply(shard))));
+        }
+        if (continuous != null) {
+            columns.addAll(OF_CONTINUOUS);
+            cells.addAll(List.of(continuous.time(), continuous.blocksLeftOut() > 0, continuous.laterErasures()));
+        }
+        try (Rows rows = Rows.object(out(), columns, false)) {
+            rows.add(cells.toArray());
+        }
     }
 
     private static List<Object> cells(RestoreReport report, Path directory) {
@@ -181,13 +227,7 @@ public final class RestoreCommand extends BaseCommand {
                 report.withKeys());
     }
 
-    private void print(RestoreReport report, Path directory, OutputFormat format) throws IOException {
-        if (format == OutputFormat.JSON) {
-            try (Rows rows = Rows.object(out(), COLUMNS, false)) {
-                rows.add(cells(report, directory).toArray());
-            }
-            return;
-        }
+    private void print(RestoreReport report, Path directory) throws IOException {
         out().line("Restored %s with %s to %s"
                 .formatted(
                         Counts.format(report.blocks(), "block"),
@@ -208,20 +248,5 @@ public final class RestoreCommand extends BaseCommand {
                                     ? "1 erased value is"
                                     : Counts.format(report.valuesErased(), "erased value") + " are"));
         }
-    }
-
-    private static List<String> signatureNotes(RestoreReport report) {
-        List<String> notes = new ArrayList<>();
-        if (report.checkpointSize() == 0) {
-            notes.add("the backup has no checkpoint, so no signature was checked");
-        } else if (!report.trusted()) {
-            notes.add("the signature was checked with the keys that the backup itself lists; use --key to check it"
-                    + " with a key that you trust");
-        }
-        if (report.checkpointSize() > 0 && report.checkpointSize() < report.blocks()) {
-            notes.add("the newest %s are not covered by the checkpoint"
-                    .formatted(Counts.format(report.blocks() - report.checkpointSize(), "block")));
-        }
-        return notes;
     }
 }

@@ -110,7 +110,7 @@ public final class EmbeddedDatabase implements Database, Replica {
             throws IOException {
         Commit commit = db.erase(table, key, sequence, reason, author);
         db.awaitErased(commit);
-        return new ErasedValue(commit, db.copiesOf(sequence), List.of());
+        return new ErasedValue(commit, db.copiesOf(sequence), List.of(), null);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.blockdb.cli.database;
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of erasing a value. Its bytes are gone from the ledger.
@@ -10,8 +11,13 @@ import java.util.List;
  * @param commit of the entry in {@code _erasures}
  * @param copies the copies that may still contain the value
  * @param members how far each member of the cluster is; empty without a cluster
+ * @param backupPending whether a continuous backup may still have the value; null if none is known
  */
-public record ErasedValue(Commit commit, ErasureCopies copies, List<Member> members) {
+public record ErasedValue(
+        Commit commit,
+        ErasureCopies copies,
+        List<Member> members,
+        @Nullable Boolean backupPending) {
     /** Copies the list. */
     public ErasedValue {
         members = List.copyOf(members);

@@ -125,17 +125,24 @@ public final class EraseCommand extends BaseCommand {
     @Option(
             names = "--wait",
             paramLabel = "SECONDS",
-            description = "How long to wait for the members of a cluster: 0 to 600; default: 10.")
+            description = "How long to wait for members and the continuous backup: 0 to 600; default: 10.")
     private @Nullable Integer wait;
 
     @Option(names = "--list", description = "List all erasures.")
     private boolean list;
 
-    @Option(names = "--pending", description = "List the erasures whose bytes may still be on the disk.")
+    @Option(
+            names = "--pending",
+            description = "List the erasures whose bytes may still be on the disk or in the continuous backup.")
     private boolean pending;
 
     /** The result of an erasure. */
-    private record Done(Commit commit, ErasureCopies copies, List<ErasedValue.Member> members, List<Path> purged) {}
+    private record Done(
+            Commit commit,
+            ErasureCopies copies,
+            List<ErasedValue.Member> members,
+            @Nullable Boolean backupPending,
+            List<Path> purged) {}
 
     @Override
     protected List<OutputFormat> formats() {
@@ -242,9 +249,14 @@ public final class EraseCommand extends BaseCommand {
                     commit.existing(),
                     (long) done.copies().quarantined().size(),
                     (long) done.copies().backups().size()));
+            if (done.backupPending() != null) {
+                columns.add(Column.flag("backup_pending", ""));
+                cells.add(done.backupPending());
+            }
             if (!done.members().isEmpty()) {
                 columns.addAll(ERASED_ON);
-                cells.add(done.members().stream().allMatch(ErasedValue.Member::done));
+                cells.add(!Boolean.TRUE.equals(done.backupPending())
+                        && done.members().stream().allMatch(ErasedValue.Member::done));
                 cells.add(done.members().stream().map(EraseCommand::fields).toList());
             }
             try (Rows rows = Rows.object(out(), columns, false)) {
@@ -257,6 +269,14 @@ public final class EraseCommand extends BaseCommand {
             out().line(sentence.formatted(Text.printable(given), commit.sequence()));
         }
         tell(done.members());
+        Boolean backupPending = done.backupPending();
+        if (backupPending != null) {
+            messages()
+                    .line(
+                            backupPending
+                                    ? "The continuous backup may still have the value; 'erase --pending' lists it until it is gone"
+                                    : "The value is gone from the continuous backup");
+        }
         for (Path file : done.purged()) {
             messages().line("Removed " + Text.printable(file.toString()));
         }
@@ -309,10 +329,10 @@ public final class EraseCommand extends BaseCommand {
     private Done erase(Database db, TableName name, byte[] key, long number, String why) throws IOException {
         ErasedValue erased = db.erase(name, key, number, why, author, wait == null ? null : Duration.ofSeconds(wait));
         if (!purge) {
-            return new Done(erased.commit(), erased.copies(), erased.members(), List.of());
+            return new Done(erased.commit(), erased.copies(), erased.members(), erased.backupPending(), List.of());
         }
         BlockDb engine = EmbeddedDatabase.engine(db);
         List<Path> purged = engine.purgeQuarantine();
-        return new Done(erased.commit(), engine.copiesOf(number), erased.members(), purged);
+        return new Done(erased.commit(), engine.copiesOf(number), erased.members(), erased.backupPending(), purged);
     }
 }

@@ -150,7 +150,8 @@ public final class RemoteDatabase implements Database {
                                         each.text("id"),
                                         each.truth("reachable"),
                                         each.truth("overwritten"),
-                                        each.truth("log_purged"))))));
+                                        each.truth("log_purged"))),
+                        done.has("backup_pending") ? done.truth("backup_pending") : null)));
     }
 
     private static List<Path> paths(Fields done, String name) throws IOException {

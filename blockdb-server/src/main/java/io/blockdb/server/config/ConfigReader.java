@@ -69,7 +69,7 @@ public final class ConfigReader {
         if (!complaints.isEmpty()) {
             throw new ConfigException(complaints.list());
         }
-        return new LoadedConfig(values, found, notes);
+        return new LoadedConfig(values, environment, found, notes);
     }
 
     /** The default file: every setting with its default and an explanation. */

@@ -23,6 +23,7 @@ final class ConfigText {
             "server", "Address and HTTP.",
             "tls", "Certificates. SIGHUP reloads the files.",
             "database", "The data directory and the storage engine.",
+            "backup", "The continuous backup.",
             "auth", "Authentication and lockout.",
             "limits", "Limits on what a client can make the server store, read or wait for.",
             "logging", "What is logged, and where.",

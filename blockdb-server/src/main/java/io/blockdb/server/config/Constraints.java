@@ -33,6 +33,10 @@ final class Constraints {
                 && !values.get(ClusterSettings.JOIN).isEmpty()) {
             add(values, complaints, ClusterSettings.JOIN, "cannot be set together with cluster.peers");
         }
+        String backup = BackupSettings.problem(values);
+        if (backup != null) {
+            add(values, complaints, BackupSettings.URL, backup);
+        }
         raftPort(values, complaints);
         memberCertificate(values, complaints);
     }

@@ -2,6 +2,7 @@ package io.blockdb.server.config;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +17,8 @@ public final class LoadedConfig {
     private final Values values;
 
     /** Takes over the values, which must not change afterwards. */
-    LoadedConfig(Values values, @Nullable Path file, List<String> notes) {
-        this.config = Settings.config(values);
+    LoadedConfig(Values values, Map<String, String> variables, @Nullable Path file, List<String> notes) {
+        this.config = Settings.config(values, variables);
         this.file = file;
         this.notes = List.copyOf(notes);
         this.values = values;

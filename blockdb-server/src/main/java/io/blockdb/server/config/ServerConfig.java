@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.bucket.Bucket;
 import io.blockdb.db.Options;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: immutable.
  *
  * @param database the data directory and the storage engine
+ * @param backup the continuous backup
  * @param server address and HTTP
  * @param tls certificates
  * @param limits what a client can make the server store, read or wait for
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ServerConfig(
         Database database,
+        Backup backup,
         Server server,
         Tls tls,
         Limits limits,
@@ -294,6 +297,15 @@ public record ServerConfig(
             Duration slowRequest) {}
 
     /**
+     * The continuous backup.
+     *
+     * @param bucket where it is; null: there is none
+     * @param interval time between two uploads
+     * @param lock how long new objects are locked, or zero
+     */
+    public record Backup(@Nullable Bucket bucket, Duration interval, Duration lock) {}
+
+    /**
      * The protocol of Redis.
      *
      * @param port port to listen on; 0: the protocol is off
@@ -333,7 +345,7 @@ public record ServerConfig(
         if (!complaints.isEmpty()) {
             throw new IllegalArgumentException(String.join("\n", complaints.list()));
         }
-        return Settings.config(values);
+        return Settings.config(values, Map.of());
     }
 
     /** The same settings with {@code cluster.join} set to the address of a member. */
@@ -386,7 +398,7 @@ public record ServerConfig(
                 cluster.transactionTimeout,
                 cluster.watchdogTimeout,
                 member);
-        return new ServerConfig(database, server, tls, limits, changed, auth, logging, redis);
+        return new ServerConfig(database, backup, server, tls, limits, changed, auth, logging, redis);
     }
 
     /** The engine's options for these settings. */

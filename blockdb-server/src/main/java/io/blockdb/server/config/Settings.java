@@ -11,6 +11,7 @@ final class Settings {
     static final List<Setting<?>> ALL = Stream.of(
                     ServerSettings.ALL,
                     DatabaseSettings.ALL,
+                    BackupSettings.ALL,
                     AuthSettings.ALL,
                     LimitSettings.ALL,
                     LoggingSettings.ALL,
@@ -42,9 +43,10 @@ final class Settings {
     }
 
     /** The settings in force, in the form that the rest of the server reads. */
-    static ServerConfig config(Values values) {
+    static ServerConfig config(Values values, Map<String, String> variables) {
         return new ServerConfig(
                 DatabaseSettings.config(values),
+                BackupSettings.config(values, variables),
                 ServerSettings.config(values),
                 ServerSettings.tls(values),
                 LimitSettings.config(values),

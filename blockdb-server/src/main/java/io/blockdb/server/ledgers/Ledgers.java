@@ -13,22 +13,33 @@ import org.jspecify.annotations.Nullable;
  * @param blocks the blocks themselves
  * @param reports verification, lists and figures
  * @param upkeep erasures and backups
+ * @param backup the continuous backup
  * @param members the members of the cluster
  * @param holders the way to a ledger that this member does not hold
  */
-public record Ledgers(Proofs proofs, Blocks blocks, Reports reports, Upkeep upkeep, Members members, Holders holders) {
+public record Ledgers(
+        Proofs proofs,
+        Blocks blocks,
+        Reports reports,
+        Upkeep upkeep,
+        BackupTask backup,
+        Members members,
+        Holders holders) {
     /**
      * The ledgers of a node.
      *
      * @param warnings where damage is reported
      * @param backups the directory for backups; null if none are written
+     * @param backup the continuous backup, which the caller closes
      */
-    public static Ledgers of(Node node, InstantSource clock, Warnings warnings, @Nullable Path backups) {
+    public static Ledgers of(
+            Node node, InstantSource clock, Warnings warnings, @Nullable Path backups, BackupTask backup) {
         return new Ledgers(
                 new Proofs(node),
                 new Blocks(node),
-                new Reports(node, new Integrity(node, clock, warnings)),
-                new Upkeep(node, backups),
+                new Reports(node, new Integrity(node, clock, warnings), backup),
+                new Upkeep(node, backups, backup),
+                backup,
                 new Members(node),
                 new Holders(node));
     }

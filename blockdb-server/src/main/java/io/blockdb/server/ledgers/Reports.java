@@ -48,6 +48,7 @@ public final class Reports {
 
     private final Node node;
     private final Integrity integrity;
+    private final BackupTask backup;
     private final @Nullable NodeShards shards;
     private final NodeShards.@Nullable Offered<Reporter> anywhere;
     private final Set<Integer> verifying = ConcurrentHashMap.newKeySet();
@@ -70,8 +71,9 @@ public final class Reports {
         void take(@Nullable Integer shard, Erasure erasure) throws IOException;
     }
 
-    Reports(Node node, Integrity integrity) {
+    Reports(Node node, Integrity integrity, BackupTask backup) {
         this.node = node;
+        this.backup = backup;
         this.integrity = integrity;
         this.shards = node.shards();
         this.anywhere = shards == null ? null : shards.offer(Reporter.class, LIST_PATIENCE, this::local);
@@ -176,6 +178,33 @@ public final class Reports {
 
     /** As {@link BlockDb#erasures}, one shard after the other. */
     public void erasures(Target target, boolean pendingOnly, ErasureVisitor visitor) throws IOException {
+        if (!backup.isOn()) {
+            erasuresOnDisk(target, pendingOnly, visitor);
+            return;
+        }
+        backup.refresh(CONDITION_PATIENCE);
+        erasuresOnDisk(target, false, (shard, erasure) -> {
+            if (erasure.pending() || backup.isPending(shard == null ? target.shard() : shard, erasure.sequence())) {
+                visitor.take(shard, pending(erasure));
+            } else if (!pendingOnly) {
+                visitor.take(shard, erasure);
+            }
+        });
+    }
+
+    private static Erasure pending(Erasure erasure) {
+        return new Erasure(
+                erasure.sequence(),
+                erasure.erasedSequence(),
+                erasure.table(),
+                erasure.key(),
+                erasure.reason(),
+                erasure.author(),
+                erasure.timestamp(),
+                true);
+    }
+
+    private void erasuresOnDisk(Target target, boolean pendingOnly, ErasureVisitor visitor) throws IOException {
         if (shards == null || !target.all()) {
             node.ledger(target.shard()).database().erasures(pendingOnly, erasure -> visitor.take(null, erasure));
         }

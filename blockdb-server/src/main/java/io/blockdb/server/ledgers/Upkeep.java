@@ -34,6 +34,7 @@ public final class Upkeep {
     private final Node node;
     private final @Nullable Path backups;
     private final @Nullable ClusterBackup ofShards;
+    private final BackupTask continuous;
     private final AtomicBoolean running = new AtomicBoolean();
 
     /**
@@ -42,8 +43,13 @@ public final class Upkeep {
      * @param commit its entry
      * @param copies where the value may remain
      * @param members how far each member is; empty without a cluster
+     * @param backupPending whether the continuous backup may still have the value; null if there is none
      */
-    public record Erased(Commit commit, ErasureCopies copies, List<ErasedOn> members) {}
+    public record Erased(
+            Commit commit,
+            ErasureCopies copies,
+            List<ErasedOn> members,
+            @Nullable Boolean backupPending) {}
 
     /**
      * A backup.
@@ -53,17 +59,18 @@ public final class Upkeep {
      */
     public record Backup(Path directory, BackupReport report) {}
 
-    Upkeep(Node node, @Nullable Path backups) {
+    Upkeep(Node node, @Nullable Path backups, BackupTask continuous) {
         NodeShards shards = node.shards();
         this.node = node;
         this.backups = backups;
+        this.continuous = continuous;
         this.ofShards = shards == null ? null : new ClusterBackup(shards);
     }
 
     /**
      * Erases the value of an entry.
      *
-     * @param patience how long to wait for the other members
+     * @param patience how long to wait for the other members and the continuous backup
      */
     public Erased erase(Target target, TableName table, byte[] key, long sequence, String reason, Duration patience)
             throws IOException {
@@ -71,8 +78,17 @@ public final class Upkeep {
         BlockDb db = ledger.database();
         Commit commit =
                 ledger.erase(table, key, sequence, reason, target.guard().confirmAdmin());
+        // Copies of the value may have been erased after it.
+        long last =
+                Math.max(commit.sequence() + commit.entries() - 1, db.engine().newestErasure());
+        long begin = System.nanoTime();
         List<ErasedOn> members = ledger.awaitErased(commit, patience);
-        return new Erased(commit, db.copiesOf(sequence), members);
+        continuous.awaitErased(target.shard(), last, patience.minusNanos(System.nanoTime() - begin));
+        return new Erased(
+                commit,
+                db.copiesOf(sequence),
+                members,
+                continuous.isOn() ? continuous.isPending(target.shard(), last) : null);
     }
 
     /** Writes a backup of all ledgers. One ledger needs no majority for that, but a leader confirms the right. */

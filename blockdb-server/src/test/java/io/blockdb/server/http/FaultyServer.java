@@ -6,6 +6,7 @@ import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
@@ -61,7 +62,8 @@ final class FaultyServer implements AutoCloseable {
                                 node,
                                 InstantSource.system(),
                                 warnings,
-                                config.database().backupDir()),
+                                config.database().backupDir(),
+                                new BackupTask(node, config.backup())),
                         Traffic.of(config, metrics),
                         new Monitoring(metrics, warnings, "1.2.3", System.nanoTime()),
                         InstantSource.system())

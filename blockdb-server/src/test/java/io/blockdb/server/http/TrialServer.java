@@ -11,6 +11,7 @@ import io.blockdb.server.grpc.GrpcServer;
 import io.blockdb.server.grpc.Services;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
@@ -139,7 +140,8 @@ public final class TrialServer implements AutoCloseable {
         Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
 
         transactions = new OpenTransactions(failing, config.limits(), memory);
-        Ledgers ledgers = Ledgers.of(failing, clock, warnings, config.database().backupDir());
+        Ledgers ledgers = Ledgers.of(
+                failing, clock, warnings, config.database().backupDir(), new BackupTask(failing, config.backup()));
         Traffic traffic = Traffic.of(config, metrics);
         grpc = new GrpcServer(
                 config,

@@ -23,10 +23,7 @@ import io.blockdb.proof.ProofException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,8 +43,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread.
  */
 public final class BackupRestore {
-    private static final String ENDING = ".restoring";
-
     private final Path backup;
     private final Path target;
     private final Options options;
@@ -56,6 +51,7 @@ public final class BackupRestore {
     private final CopyProgress progress;
     private final FileSystem fileSystem;
     private final FileCopies copies;
+    private final RestoreTarget place;
     private long bytesDone;
     private long bytesTotal;
 
@@ -75,6 +71,7 @@ public final class BackupRestore {
         this.progress = progress;
         this.fileSystem = options.environment().fileSystem();
         this.copies = new FileCopies(fileSystem);
+        this.place = new RestoreTarget(fileSystem, target);
     }
 
     public RestoreReport run() throws IOException {
@@ -94,12 +91,7 @@ public final class BackupRestore {
             throw new IllegalArgumentException(
                     target + " and " + backup + ": the restored database needs its own directory");
         }
-        if (fileSystem.exists(target)
-                && (!fileSystem.isDirectory(target) || !fileSystem.list(target).isEmpty())) {
-            throw new BackupRefusedException(
-                    target + " exists and is not empty; restore the backup into a new directory");
-        }
-        return target.resolveSibling(target.getFileName() + ENDING);
+        return place.begin();
     }
 
     /** Copies one ledger into a temporary directory, proves it, and builds its index. */
@@ -111,10 +103,10 @@ public final class BackupRestore {
                     from.root()
                             + " has no checkpoint, because none could be signed when it was made; so it cannot be proved with keys");
         }
-        checkTemporary(temporary);
+        place.checkTemporary(temporary);
         RestoreReport report;
         try (DataDirectory to = DataDirectory.open(fileSystem, temporary, false, true)) {
-            prepare(to.root(), content);
+            place.prepare(to.root(), content);
             report = restore(from, to, content, checkpoint);
         } catch (CorruptionException | DivergedException e) {
             throw new BackupRefusedException(from.root() + " cannot be proved: " + e.getMessage(), e);
@@ -125,13 +117,7 @@ public final class BackupRestore {
 
     /** Gives the temporary directory the name of the target. */
     void finish(Path temporary) throws IOException {
-        if (fileSystem.exists(target)) {
-            fileSystem.delete(target);
-        }
-        fileSystem.rename(temporary, target);
-        fileSystem.syncDirectory(Objects.requireNonNull(target.getParent()));
-        fileSystem.delete(target.resolve(BackupFormat.PART_NAME));
-        fileSystem.syncDirectory(target);
+        place.finish(temporary);
     }
 
     private BackupFormat.Content content(Path root) throws IOException {
@@ -146,50 +132,6 @@ public final class BackupRestore {
             return BackupFormat.read(fileSystem, root, BackupFormat.FILE_NAME);
         } catch (CorruptionException e) {
             throw new BackupRefusedException(root + " cannot be proved: " + e.getMessage(), e);
-        }
-    }
-
-    /** Throws if the temporary directory contains anything but the files of an earlier run. */
-    private void checkTemporary(Path temporary) throws IOException {
-        if (!fileSystem.exists(temporary) || fileSystem.exists(temporary.resolve(BackupFormat.PART_NAME))) {
-            return;
-        }
-        for (String name : fileSystem.list(temporary)) {
-            Path path = temporary.resolve(name);
-            boolean empty = name.equals("LOCK")
-                    || name.equals("OWNER")
-                    || name.equals(BackupFormat.TEMPORARY_NAME)
-                    || (fileSystem.isDirectory(path) && fileSystem.list(path).isEmpty());
-            if (!empty) {
-                throw new BackupRefusedException(temporary
-                        + ", the temporary directory of the restore, exists and contains " + name + "; move it away");
-            }
-        }
-    }
-
-    /** Marks the directory as temporary, and deletes files of an earlier run that this one cannot use. */
-    private void prepare(Path temporary, BackupFormat.Content content) throws IOException {
-        BackupFormat.write(fileSystem, temporary, BackupFormat.PART_NAME, content);
-        Set<String> wanted = new HashSet<>();
-        content.files().forEach(file -> wanted.add(file.name()));
-        for (String directory : List.of("ledger", "index", "keys", "tree", "shards")) {
-            deleteBelow(temporary.resolve(directory), directory, wanted);
-        }
-    }
-
-    /** Deletes files of an earlier run that this one cannot use. */
-    private void deleteBelow(Path directory, String name, Set<String> wanted) throws IOException {
-        if (!fileSystem.exists(directory)) {
-            return;
-        }
-        for (String file : fileSystem.list(directory)) {
-            Path path = directory.resolve(file);
-            if (fileSystem.isDirectory(path)) {
-                deleteBelow(path, name + "/" + file, Set.of());
-                fileSystem.delete(path);
-            } else if (!name.equals("ledger") || !wanted.contains("ledger/" + file)) {
-                fileSystem.delete(path);
-            }
         }
     }
 

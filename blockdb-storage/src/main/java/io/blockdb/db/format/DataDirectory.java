@@ -16,6 +16,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
  *   tree/        the ledger tree; derived from the ledger
  *   quarantine/  data that recovery cut off or a repair replaced
  *   raft/PEER    marks the directory of a member of a cluster, to which only the cluster writes
+ *   PAST         marks a restore to the past, which takes no writes
  *   PROBE        written by a server to test whether the disk accepts writes again, and deleted at once
  * </pre>
  *
@@ -49,6 +51,7 @@ public final class DataDirectory implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final Pattern OWNER_TEXT = Pattern.compile("process (\\d{1,18}) on host (.*)");
     private static final String MEMBER_MARK = "raft/PEER";
+    private static final String PAST = "PAST";
     private static final String LOCK = "LOCK";
     private static final String OWNER = "OWNER";
     private static final String LEDGER = "ledger";
@@ -103,6 +106,7 @@ public final class DataDirectory implements Closeable {
         if (readOnly) {
             return new DataDirectory(fileSystem, root, true, sharedLock(fileSystem, root));
         }
+        refuseIfPast(fileSystem, root);
         fileSystem.createDirectories(root);
         FileSystem.Lock lock = fileSystem.lock(root.resolve(LOCK), false);
         if (lock == null) {
@@ -131,6 +135,36 @@ public final class DataDirectory implements Closeable {
             throw new NoDatabaseException("No database at " + root);
         }
         return new DataDirectory(fileSystem, root, true, null);
+    }
+
+    /** Makes a directory and its shards read-only, because they lack blocks that the ledger once had. */
+    public static void markAsPast(FileSystem fileSystem, Path root) throws IOException {
+        String text =
+                "This database was restored to the past. Delete this file to write to it, which forks the ledger.\n";
+        new FileCopies(fileSystem).write(text.getBytes(StandardCharsets.UTF_8), root.resolve(PAST));
+        fileSystem.syncDirectory(root);
+    }
+
+    /** Undoes {@link #markAsPast}, if it was called. */
+    public static void unmarkAsPast(FileSystem fileSystem, Path root) throws IOException {
+        if (fileSystem.exists(root.resolve(PAST))) {
+            fileSystem.delete(root.resolve(PAST));
+        }
+    }
+
+    private static void refuseIfPast(FileSystem fileSystem, Path root) throws IOException {
+        Path parent = root.toAbsolutePath().normalize().getParent();
+        Path mark = parent != null && parent.endsWith("shards") && fileSystem.exists(parent.resolveSibling(PAST))
+                ? parent.resolveSibling(PAST)
+                : root.resolve(PAST);
+        if (fileSystem.exists(mark)) {
+            throw new FileSystemException(
+                    root.toString(),
+                    null,
+                    "the database was restored to the past, and is read-only. A write would fork the ledger: later"
+                            + " receipts, checkpoints, anchors and witnesses would contradict it. To accept that, delete "
+                            + mark);
+        }
     }
 
     private static boolean isBorn(FileSystem fileSystem, Path root) throws IOException {

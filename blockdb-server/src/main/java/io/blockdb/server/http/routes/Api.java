@@ -86,7 +86,7 @@ public record Api(
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),
-                        new HealthResource(node, monitoring, ledgers.reports()).routes(),
+                        new HealthResource(node, monitoring, ledgers.reports(), ledgers.backup()).routes(),
                         new StatsResource(node, monitoring, ledgers.reports()).routes(),
                         new ClusterResource(node, ledgers.members()).routes(),
                         new AuthResource(gate).routes(),

@@ -7,6 +7,7 @@ import io.blockdb.server.http.Replies;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.json.Json;
 import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.Reports;
 import io.blockdb.server.ledgers.Survey;
 import io.blockdb.server.node.Node;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-record HealthResource(Node node, Monitoring monitoring, Reports reports) {
+record HealthResource(Node node, Monitoring monitoring, Reports reports, BackupTask backup) {
     private static final Duration SHARD_PATIENCE = Duration.ofSeconds(1);
 
     List<Route> routes() {
@@ -59,7 +60,7 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports) {
     private void health(Context ctx) {
         Survey survey = reports.survey(monitoring.metrics().stats(), SHARD_PATIENCE);
         Stats stats = survey.stats();
-        NodeStatus status = withSigning(node.status(), stats);
+        NodeStatus status = withBackup(withSigning(node.status(), stats));
         boolean serving = status.readable() && stats != null;
         ctx.status(serving ? 200 : 503);
         if (!serving) {
@@ -77,6 +78,12 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports) {
             json.writeBooleanField("integrity_verified", survey.verified());
             json.writeStringField("integrity", survey.integrity());
             ClockHealth.write(json, Clocks.now(stats == null ? 0 : stats.headTimestamp()));
+            if (backup.isOn()) {
+                json.writeObjectFieldStart("backup");
+                json.writeStringField("state", backupState());
+                json.writeNumberField("lag_ms", backup.lag().toMillis());
+                json.writeEndObject();
+            }
             json.writeArrayFieldStart("warnings");
             for (String warning : monitoring.warnings().active(stats).values()) {
                 json.writeString(warning);
@@ -97,6 +104,18 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports) {
     private static NodeStatus withSigning(NodeStatus status, @Nullable Stats stats) {
         String problem = stats == null ? null : stats.signingProblem();
         return problem != null && status.healthy() ? new NodeStatus(status.state(), problem) : status;
+    }
+
+    /** A backup that has stopped needs the operator. One that fails only raises a warning, because it tries again. */
+    private NodeStatus withBackup(NodeStatus status) {
+        return backup.hasStopped() && status.healthy() ? new NodeStatus(status.state(), backup.problem()) : status;
+    }
+
+    private String backupState() {
+        if (!backup.problem().isEmpty()) {
+            return backup.hasStopped() ? "stopped" : "failing";
+        }
+        return backup.isActive() ? "active" : "standby";
     }
 
     private static String state(NodeStatus status) {

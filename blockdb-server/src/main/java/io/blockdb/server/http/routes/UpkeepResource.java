@@ -78,10 +78,15 @@ record UpkeepResource(Targets targets, Upkeep upkeep, Reports reports) {
             json.writeBooleanField("carried_out", true);
             Records.field(json, "quarantined_copies", erased.copies().quarantined());
             Records.field(json, "backups", erased.copies().backups());
+            Boolean backupPending = erased.backupPending();
+            if (backupPending != null) {
+                json.writeBooleanField("backup_pending", backupPending);
+            }
             if (!erased.members().isEmpty()) {
                 json.writeBooleanField(
                         "erased_everywhere",
-                        erased.members().stream().allMatch(each -> each.overwritten() && each.logPurged()));
+                        !Boolean.TRUE.equals(backupPending)
+                                && erased.members().stream().allMatch(each -> each.overwritten() && each.logPurged()));
                 Records.field(json, "members", erased.members());
             }
         });

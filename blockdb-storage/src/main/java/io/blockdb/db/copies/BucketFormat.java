@@ -1,0 +1,228 @@
+package io.blockdb.db.copies;
+
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.Lz4;
+import io.blockdb.ledger.StoredValue;
+import io.blockdb.proof.BlockHeader;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ShardLayout;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/** The bytes of the objects of a continuous backup. docs/formats.md describes them. */
+final class BucketFormat {
+    /** An object ends with the first block that fills it, and a block has at most 64 MiB. */
+    static final int LENGTH_MAX = 80 << 20;
+
+    private static final int VERSION = 1;
+    private static final int STEP = 'S';
+    private static final int VALUES = 'V';
+    private static final int POINT = 'P';
+    private static final int HEAD_LENGTH = 7;
+
+    private BucketFormat() {}
+
+    /** The end of some blocks of a ledger. */
+    record End(long blocks, long entries, Hash lastHash, long time) {
+        static final End NONE = new End(0, 0, Hash.ZERO, 0);
+
+        static End after(LedgerBlock block) {
+            BlockHeader header = block.header();
+            return new End(
+                    header.height() + 1,
+                    header.firstSequence() + header.entryCount(),
+                    block.hash(),
+                    header.timestamp());
+        }
+
+        boolean isFollowedBy(BlockHeader header) {
+            return header.height() == blocks
+                    && header.firstSequence() == entries
+                    && header.previousHash().equals(lastHash)
+                    && header.timestamp() >= time;
+        }
+    }
+
+    /**
+     * The next blocks of each shard, without their erasable values.
+     *
+     * @param bytes about how much memory it takes
+     */
+    record Step(long number, List<List<LedgerBlock>> shards, int bytes) {}
+
+    /**
+     * The erasable values that one step has of one shard, by sequence.
+     *
+     * @param first the sequence of the first entry of these blocks
+     */
+    record Values(long first, SortedMap<Long, StoredValue> present) {
+        int bytes() {
+            return present.values().stream()
+                    .mapToInt(value -> value.value().length + EntryLeaf.SALT_LENGTH)
+                    .sum();
+        }
+    }
+
+    /**
+     * A closed cut that can be restored: the first steps have an erasure for each value that they lack.
+     *
+     * @param erasedSteps the erasures in so many steps have reached the bucket
+     */
+    record Point(long number, long steps, long erasedSteps, List<Shard> shards) {
+        List<End> ends() {
+            return shards.stream().map(Shard::end).toList();
+        }
+
+        /** The time of its newest block. */
+        long time() {
+            return ends().stream().mapToLong(End::time).max().orElse(0);
+        }
+    }
+
+    /**
+     * One ledger in a point.
+     *
+     * @param erasedBelow how many of its entries the point's {@code erasedSteps} have
+     * @param checkpoint of exactly its blocks; or that of the point before, if none could be signed
+     */
+    record Shard(End end, long erasedBelow, @Nullable Checkpoint checkpoint) {}
+
+    static byte[] encode(Step step) {
+        ByteWriter out = new ByteWriter(step.bytes + 1024).varint(step.number).varint(step.shards.size());
+        for (List<LedgerBlock> blocks : step.shards) {
+            out.varint(blocks.size());
+            blocks.forEach(block -> out.sized(block.array()));
+        }
+        return seal(STEP, out);
+    }
+
+    static Step step(String name, byte[] object, long number, int limit) throws IOException {
+        ByteReader in = open(name, STEP, object, limit);
+        int bytes = in.remaining();
+        expect(in, number);
+        List<List<LedgerBlock>> shards = new ArrayList<>();
+        for (int left = in.varint(ShardLayout.SHARDS_MAX, "shards"); left > 0; left--) {
+            List<LedgerBlock> blocks = new ArrayList<>();
+            for (int count = in.varint(bytes, "blocks"); count > 0; count--) {
+                blocks.add(LedgerBlock.received(name, in.sized()));
+            }
+            shards.add(blocks);
+        }
+        in.expectEnd("step");
+        return new Step(number, shards, bytes);
+    }
+
+    static byte[] encode(Values values) {
+        ByteWriter out = new ByteWriter(values.bytes() + 1024).varint(values.first);
+        values.present.forEach(
+                (sequence, value) -> out.varint(sequence).bytes(value.salt()).sized(value.value()));
+        return seal(VALUES, out);
+    }
+
+    static Values values(String name, byte[] object, int limit) throws IOException {
+        ByteReader in = open(name, VALUES, object, limit);
+        Values values = new Values(in.varint(), new TreeMap<>());
+        while (in.remaining() > 0) {
+            long sequence = in.varint();
+            byte[] salt = in.bytes(EntryLeaf.SALT_LENGTH);
+            values.present.put(sequence, new StoredValue(in.sized(), salt));
+        }
+        return values;
+    }
+
+    static byte[] encode(Point point) {
+        ByteWriter out = new ByteWriter(1024).varint(point.number).varint(point.steps);
+        out.varint(point.erasedSteps).varint(point.shards.size());
+        for (Shard shard : point.shards) {
+            End end = shard.end;
+            out.varint(end.blocks).varint(end.entries).bytes(end.lastHash.toBytes());
+            out.varint(end.time).varint(shard.erasedBelow);
+            out.text(shard.checkpoint == null ? "" : shard.checkpoint.note());
+        }
+        return seal(POINT, out);
+    }
+
+    static Point point(String name, byte[] object, long number, int limit) throws IOException {
+        ByteReader in = open(name, POINT, object, limit);
+        expect(in, number);
+        Point point = new Point(number, in.varint(), in.varint(), new ArrayList<>());
+        for (int left = in.varint(ShardLayout.SHARDS_MAX, "shards"); left > 0; left--) {
+            End end = new End(in.varint(), in.varint(), Hash.of(in.bytes(Hash.LENGTH)), in.varint());
+            long erasedBelow = in.varint();
+            String note = in.text();
+            try {
+                point.shards.add(new Shard(end, erasedBelow, note.isEmpty() ? null : Checkpoint.parse(note)));
+            } catch (MalformedException e) {
+                throw in.corrupt(0, "checkpoint: " + e.getMessage());
+            }
+        }
+        in.expectEnd("point");
+        if (point.shards.isEmpty() || point.ends().stream().anyMatch(end -> end.blocks == 0)) {
+            throw in.corrupt(0, "the restore point has no blocks");
+        }
+        return point;
+    }
+
+    private static void expect(ByteReader in, long number) throws CorruptionException {
+        long found = in.varint();
+        if (found != number) {
+            throw in.corrupt(0, "expected the object with number " + number + ", found " + found);
+        }
+    }
+
+    private static byte[] seal(int kind, ByteWriter body) {
+        ByteWriter out = new ByteWriter(HEAD_LENGTH + Lz4.bound(body.size()) + Integer.BYTES);
+        out.u8(kind).u8(VERSION).u8(0).i32(body.size()).grow(Lz4.bound(body.size()));
+        int compressed = Lz4.compress(body.array(), 0, body.size(), out.array(), HEAD_LENGTH);
+        out.truncate(HEAD_LENGTH + compressed);
+        if (compressed == 0) {
+            out.bytes(body.array(), 0, body.size());
+        } else {
+            out.array()[2] = 1;
+        }
+        return out.i32(crc(out.array(), out.size())).toBytes();
+    }
+
+    private static ByteReader open(String name, int kind, byte[] object, int limit) throws IOException {
+        int end = object.length - Integer.BYTES;
+        if (end < HEAD_LENGTH || new ByteReader(name, end, object, end, Integer.BYTES).i32() != crc(object, end)) {
+            throw new CorruptionException(name, 0, object.length, "checksum mismatch");
+        }
+        ByteReader head = new ByteReader(name, 0, object, 0, end);
+        if (head.u8() != kind) {
+            throw head.corrupt(1, "expected an object of kind " + (char) kind);
+        }
+        int version = head.u8();
+        if (version != VERSION) {
+            throw new UnsupportedFormatException(
+                    name + " has format " + version + " of a newer version; this one reads format " + VERSION);
+        }
+        boolean compressed = head.u8() != 0;
+        int length = head.length32("content");
+        if (length > limit) {
+            throw head.corrupt(Integer.BYTES, "expected at most " + limit + " bytes of content, found " + length);
+        }
+        return compressed
+                ? new ByteReader(
+                        name, 0, Lz4.decompress(name, 0, object, HEAD_LENGTH, end - HEAD_LENGTH, length), 0, length)
+                : head;
+    }
+
+    private static int crc(byte[] bytes, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, length);
+        return (int) crc.getValue();
+    }
+}

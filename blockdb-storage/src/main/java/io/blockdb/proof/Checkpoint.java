@@ -1,6 +1,7 @@
 package io.blockdb.proof;
 
 import io.blockdb.base.Hash;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -71,23 +72,43 @@ public final class Checkpoint {
         if (keys.isEmpty() || keys.size() > SIGNATURES_MAX) {
             throw new IllegalArgumentException("a checkpoint has 1 to 64 signatures, not " + keys.size());
         }
+        String text = text(origin, treeSize, root);
+        StringBuilder note = new StringBuilder(text).append('\n');
+        for (SigningKey key : keys) {
+            note.append(line(key.verifierKey(origin), key.sign(text.getBytes(StandardCharsets.UTF_8))));
+        }
+        return written(note.toString());
+    }
+
+    /**
+     * Has the holder of a key sign a checkpoint, and checks the signature. The caller must know that it may be signed.
+     *
+     * @param treeSize number of blocks, 0 to 2^53 - 1
+     * @throws IOException if the holder cannot sign, or its signature is invalid
+     * @throws IllegalArgumentException if the size is out of range
+     */
+    public static Checkpoint sign(VerifierKey key, long treeSize, Hash root, KeyHolder holder) throws IOException {
+        String text = text(key.origin(), treeSize, root);
+        byte[] signature = KeyHolder.signChecked(holder, key.publicKey(), text.getBytes(StandardCharsets.UTF_8));
+        return written(text + "\n" + line(key, signature));
+    }
+
+    private static String text(Origin origin, long treeSize, Hash root) {
         if (treeSize < 0 || treeSize > EntryLeaf.NUMBER_MAX) {
             throw new IllegalArgumentException("tree size " + treeSize + " is not 0 to 2^53 - 1");
         }
-        String text = origin + "\n" + treeSize + "\n" + CanonicalBase64.encode(root.toBytes()) + "\n";
-        byte[] signedText = text.getBytes(StandardCharsets.UTF_8);
-        StringBuilder note = new StringBuilder(text).append('\n');
-        for (SigningKey key : keys) {
-            byte[] signature = key.sign(signedText);
-            byte[] line = new byte[KEY_ID_LENGTH + signature.length];
-            byte[] keyId = HexFormat.of().parseHex(key.verifierKey(origin).keyId());
-            System.arraycopy(keyId, 0, line, 0, KEY_ID_LENGTH);
-            System.arraycopy(signature, 0, line, KEY_ID_LENGTH, signature.length);
-            note.append(DASH).append(origin).append(' ');
-            note.append(CanonicalBase64.encode(line)).append('\n');
-        }
+        return origin + "\n" + treeSize + "\n" + CanonicalBase64.encode(root.toBytes()) + "\n";
+    }
+
+    private static String line(VerifierKey key, byte[] signature) {
+        byte[] bytes = Arrays.copyOf(HexFormat.of().parseHex(key.keyId()), KEY_ID_LENGTH + signature.length);
+        System.arraycopy(signature, 0, bytes, KEY_ID_LENGTH, signature.length);
+        return DASH + key.origin() + " " + CanonicalBase64.encode(bytes) + "\n";
+    }
+
+    private static Checkpoint written(String note) {
         try {
-            return parse(note.toString());
+            return parse(note);
         } catch (MalformedException e) {
             throw new AssertionError("a note written by this class cannot be parsed", e);
         }

@@ -3,6 +3,7 @@ package io.blockdb.proof;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
 
 /**
  * A private key of a ledger: Ed25519, 32 bytes, from which the public key is derived (RFC 8032, 5.1.5). It is stored as
@@ -10,7 +11,7 @@ import java.util.HexFormat;
  *
  * <p>Immutable. No message and no {@link #toString} shows any of the private bytes.
  */
-public final class SigningKey {
+public final class SigningKey implements KeyHolder {
     /** Length in bytes of the seed that is the private key. */
     public static final int SEED_LENGTH = Ed25519.KEY_LENGTH;
 
@@ -79,6 +80,19 @@ public final class SigningKey {
     /** The public key, as a verifier key of the ledger {@code origin}. */
     public VerifierKey verifierKey(Origin origin) {
         return VerifierKey.of(origin, publicKey);
+    }
+
+    @Override
+    public List<byte[]> publicKeys() {
+        return List.of(publicKey.clone());
+    }
+
+    @Override
+    public byte[] sign(byte[] ofKey, byte[] message) {
+        if (!Arrays.equals(ofKey, publicKey)) {
+            throw new IllegalArgumentException("the public key does not belong to this private key");
+        }
+        return sign(message);
     }
 
     /** Signs a message; returns 64 bytes (RFC 8032, 5.1.6). */

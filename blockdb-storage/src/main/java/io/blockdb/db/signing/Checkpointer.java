@@ -13,7 +13,6 @@ import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -260,7 +259,7 @@ final class Checkpointer {
     private Checkpoint signAgain(Checkpoint known, long blocks, Hash root) throws IOException {
         LedgerKeys keys = keys();
         KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, known);
-        return Checkpoint.sign(keys.origin(), blocks, root, List.of(chosen.secret()));
+        return chosen.sign(blocks, root);
     }
 
     /**
@@ -334,7 +333,7 @@ final class Checkpointer {
             if (replication != null) {
                 replication.awaitAgreement(checked.blocks(), root);
             }
-            Checkpoint signed = Checkpoint.sign(keys.origin(), checked.blocks(), root, List.of(chosen.secret()));
+            Checkpoint signed = chosen.sign(checked.blocks(), root);
             memory.remember(signed);
             Signed done = new Signed(signed, checked.entries());
             newest = done;

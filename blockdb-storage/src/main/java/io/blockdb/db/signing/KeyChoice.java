@@ -1,8 +1,10 @@
 package io.blockdb.db.signing;
 
+import io.blockdb.base.Hash;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.SigningKey;
 import java.io.IOException;
@@ -27,9 +29,13 @@ final class KeyChoice {
      * A key that signs.
      *
      * @param key the key in the ledger
-     * @param secret its private key
+     * @param holder has its private key
      */
-    record Chosen(LedgerKey key, SigningKey secret) {}
+    record Chosen(LedgerKey key, KeyHolder holder) {
+        Checkpoint sign(long blocks, Hash root) throws IOException {
+            return Checkpoint.sign(key.key(), blocks, root, holder);
+        }
+    }
 
     /**
      * Chooses the key for a checkpoint.

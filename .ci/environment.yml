@@ -6,3 +6,4 @@ channels:
 dependencies:
   - buf=1.66.0
   - grpcurl=1.9.3
+  - vault=2.0.1

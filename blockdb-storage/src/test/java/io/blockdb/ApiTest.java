@@ -11,7 +11,12 @@ class ApiTest {
     @Test
     void offersWhatTheListsSay() throws Exception {
         ApiCheck.check(
-                List.of("io.blockdb.access", "io.blockdb.base", "io.blockdb.db", "io.blockdb.proof"),
+                List.of(
+                        "io.blockdb.access",
+                        "io.blockdb.base",
+                        "io.blockdb.db",
+                        "io.blockdb.proof",
+                        "io.blockdb.signers"),
                 DeadlockException.class,
                 DiskFullException.class);
     }

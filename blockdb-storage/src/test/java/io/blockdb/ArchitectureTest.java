@@ -36,6 +36,7 @@ class ArchitectureTest {
             Map.entry("proof", List.of("base")),
             Map.entry("access", List.of("base")),
             Map.entry("tls", List.of("proof")),
+            Map.entry("signers", List.of("proof", "tls")),
             Map.entry("input", List.of()),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
@@ -70,6 +71,7 @@ class ArchitectureTest {
             "io", List.of("net.openhft..", "com.sun.nio.file.."),
             "input", List.of("com.fasterxml.jackson.core.."),
             "tls", List.of("javax.net.ssl.."),
+            "signers", List.of("javax.net.ssl..", "com.fasterxml.jackson.core.."),
             "sstable", List.of("net.jpountz.."),
             "ledger", List.of("net.jpountz.."),
             "db", List.of("com.fasterxml.jackson.core.."));
@@ -219,10 +221,10 @@ class ArchitectureTest {
 
     @Test
     void timeAndRandomnessComeOnlyFromTheEnvironment() {
-        // Certificates are files of connections, not of a database.
+        // Certificates and tokens are files of connections, not of a database.
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls")
+                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls", "io.blockdb.signers")
                 .should()
                 .dependOnClassesThat(DescribedPredicate.describe(
                         "are clocks or randomness",

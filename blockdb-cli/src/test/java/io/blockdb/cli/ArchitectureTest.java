@@ -44,6 +44,7 @@ class ArchitectureTest {
                 "io.blockdb.db",
                 "io.blockdb.service",
                 "io.blockdb.tls",
+                "io.blockdb.signers",
                 "io.blockdb.input",
                 "io.blockdb.access",
                 "io.blockdb.proof",

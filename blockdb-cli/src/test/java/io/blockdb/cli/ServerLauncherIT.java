@@ -287,6 +287,18 @@ final class ServerLauncherIT {
     }
 
     @Test
+    void takesNoSignerFromAFileThatMerelyLiesInTheWorkingDirectory() throws Exception {
+        Files.writeString(temp.resolve("blockdb.toml"), "[database]\nsigner = \"command:/bin/false\"\n");
+
+        Launched.Outcome found = run(Map.of(), "--check-config");
+
+        assertEquals(2, found.exit());
+        assertTrue(found.err().contains("database.signer is not taken from a file that merely lies"), found.err());
+        assertEquals(
+                0, run(Map.of(), "--check-config", "--config", "blockdb.toml").exit());
+    }
+
+    @Test
     void printsTheShippedFileExceptForOneSetting() throws Exception {
         List<String> printed = new ArrayList<>(
                 run(Map.of(), "--print-default-config").out().lines().toList());

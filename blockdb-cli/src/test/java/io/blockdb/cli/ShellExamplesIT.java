@@ -88,6 +88,9 @@ final class ShellExamplesIT {
         if (text.contains("redis-cli ")) {
             Program.REDIS_SERVER.require(); // its package brings the clients
         }
+        if (text.contains("openssl ")) {
+            Program.OPENSSL.require();
+        }
         if (text.contains("python3 ")) {
             Program.PYTHON.require();
         }

@@ -5,6 +5,7 @@ import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.calls.Answers;
@@ -104,7 +105,7 @@ final class MemberKeys {
             settled = done
                     || roster.askAll().stream()
                             .noneMatch(other -> other.details().canSign());
-        } catch (OutcomeUnknownException | ReadOnlyException | IllegalStateException e) {
+        } catch (OutcomeUnknownException | ReadOnlyException | RefusedException | IllegalStateException e) {
             report(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             done = false;

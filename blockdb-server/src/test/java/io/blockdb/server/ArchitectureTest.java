@@ -92,6 +92,7 @@ class ArchitectureTest {
             "io.blockdb.proof",
             "io.blockdb.service",
             "io.blockdb.tls",
+            "io.blockdb.signers",
             "io.blockdb.db");
 
     @Test

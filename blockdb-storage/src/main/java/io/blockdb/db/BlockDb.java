@@ -701,10 +701,11 @@ public final class BlockDb implements AutoCloseable {
 
     /**
      * Replaces the signing key: adds a new key, has the old key sign a checkpoint that covers the new key's entry, and
-     * retires the old key. The new key is the one in {@link Options#signingKey} if the ledger never had that key, else
-     * it is generated. If a rotation was interrupted, the next call completes it.
+     * retires the old key. The new key is the newest of {@link Options#signer}. Without a signer it is the one in
+     * {@link Options#signingKey} if the ledger never had that key, else it is generated. If a rotation was interrupted,
+     * the next call completes it.
      *
-     * @throws CannotSignException if the old key cannot sign; nothing was changed
+     * @throws CannotSignException if the old key cannot sign, or the signer has no new one; nothing was changed
      */
     public KeyRotation rotateKey() throws IOException {
         checkOpen();

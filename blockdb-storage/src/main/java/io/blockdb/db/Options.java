@@ -2,6 +2,7 @@ package io.blockdb.db;
 
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.LedgerOptions;
+import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.Origin;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
@@ -38,6 +39,8 @@ public final class Options implements Cloneable {
     private String ledgerName = Origin.DEFAULT_NAME;
     private String nodeName = "node1";
     private @Nullable Path signingKey = null;
+    private @Nullable KeyHolder signer = null;
+    private @Nullable KeyHolder previousSigner = null;
     private @Nullable Path anchorPath = null;
     private long checkpointIntervalMillis = 60_000;
     private boolean checkpointAtClose = true;
@@ -330,6 +333,34 @@ public final class Options implements Cloneable {
     }
 
     /**
+     * The holder of a signing key outside the process, or null. A new ledger takes its newest key, and so does
+     * {@link BlockDb#rotateKey}. With a signer, key files only sign for their successor. While it fails, nothing is
+     * signed, and reads and writes go on. A database that is open read-only never calls it.
+     */
+    public @Nullable KeyHolder signer() {
+        return signer;
+    }
+
+    /** A copy with {@link #signer} set. */
+    public Options withSigner(@Nullable KeyHolder value) {
+        Options copy = copy();
+        copy.signer = value;
+        return copy.checked();
+    }
+
+    /** The signer that {@link BlockDb#rotateKey} is to replace with another signer or with a key file, or null. */
+    public @Nullable KeyHolder previousSigner() {
+        return previousSigner;
+    }
+
+    /** A copy with {@link #previousSigner} set. */
+    public Options withPreviousSigner(@Nullable KeyHolder value) {
+        Options copy = copy();
+        copy.previousSigner = value;
+        return copy.checked();
+    }
+
+    /**
      * A second file that remembers the newest signed checkpoint. It should be outside the data directory, best on
      * another disk. It keeps a data directory that was restored from an old copy from signing a second history. Its
      * directory must exist, and each database needs its own file. Null if there is none.
@@ -452,6 +483,8 @@ public final class Options implements Cloneable {
                 + ", ledgerName=" + ledgerName
                 + ", nodeName=" + nodeName
                 + ", signingKey=" + signingKey
+                + ", signer=" + signer
+                + ", previousSigner=" + previousSigner
                 + ", anchorPath=" + anchorPath
                 + ", checkpointIntervalMillis=" + checkpointIntervalMillis
                 + ", checkpointAtClose=" + checkpointAtClose

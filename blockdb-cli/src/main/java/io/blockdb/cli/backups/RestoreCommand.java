@@ -114,8 +114,8 @@ public final class RestoreCommand extends BaseCommand {
         signatureNotes(report).forEach(messages()::note);
         if (!report.withKeys()) {
             messages()
-                    .note("the backup has no private key: nothing is signed until you put the key in keys/, or add a"
-                            + " new one with 'key rotate --lost'");
+                    .note("the backup has no private key: nothing is signed until you put the key in keys/, configure"
+                            + " its signer, or add a new one with 'key rotate --lost'");
         }
         return ExitCode.DONE;
     }
@@ -154,7 +154,8 @@ public final class RestoreCommand extends BaseCommand {
         messages()
                 .note(
                         "the backup has no private keys: run 'key rotate --lost' on the directory of each shard, or put its key"
-                                + " in keys/ there. Then start a server on " + Text.printable(directory.toString())
+                                + " in keys/ there, unless a signer has the keys. Then start a server on "
+                                + Text.printable(directory.toString())
                                 + " with --shards " + reports.size());
     }
 

@@ -84,6 +84,9 @@ final class DatabaseFindings {
         } else {
             add("checkpoint", SignedAt.text(figures));
         }
+        if (stats.signingProblem() != null) {
+            findings.add(Finding.problem(SECTION, "signing", stats.signingProblem(), "see docs/signing-keys.md"));
+        }
     }
 
     private void add(String name, String text) {

@@ -60,6 +60,9 @@ public final class DoctorCommand extends BaseCommand {
             if (answers) {
                 findings.addAll(DatabaseFindings.all(database()));
             }
+            if (!root().remote()) {
+                findings.addAll(SignerFindings.all(root().options(), database()));
+            }
         } catch (UsageException e) {
             findings.add(Finding.problem("database", "settings", Failure.text(e), "correct or unset it"));
         }

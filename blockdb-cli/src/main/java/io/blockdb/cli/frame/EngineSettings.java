@@ -5,7 +5,10 @@ import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.Options;
+import io.blockdb.proof.KeyHolder;
+import io.blockdb.signers.Signers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +35,21 @@ public final class EngineSettings {
     @Option(names = "--signing-key", paramLabel = "FILE", scope = ScopeType.INHERIT, hidden = true)
     private @Nullable String signingKey;
 
+    @Option(names = "--signer", paramLabel = "ADDRESS", scope = ScopeType.INHERIT, hidden = true)
+    private @Nullable String signer;
+
+    @Option(names = "--previous-signer", paramLabel = "ADDRESS", scope = ScopeType.INHERIT, hidden = true)
+    private @Nullable String previousSigner;
+
+    @Option(names = "--signer-timeout", paramLabel = "SECONDS", scope = ScopeType.INHERIT, hidden = true)
+    private @Nullable String signerTimeout;
+
+    @Option(names = "--vault-token-file", paramLabel = "FILE", scope = ScopeType.INHERIT, hidden = true)
+    private @Nullable String vaultTokenFile;
+
+    @Option(names = "--vault-ca", paramLabel = "FILE", scope = ScopeType.INHERIT, hidden = true)
+    private @Nullable String vaultCa;
+
     @Option(names = "--anchor-path", paramLabel = "FILE", scope = ScopeType.INHERIT, hidden = true)
     private @Nullable String anchorPath;
 
@@ -47,6 +65,11 @@ public final class EngineSettings {
             "  --compaction-threshold N    SSTables of level 0 that start a compaction (default 4)",
             "  --blockchain-batch-size N   maximum number of entries in a block (default 1000)",
             "  --signing-key FILE          private key that signs, PKCS #8; default: the one generated for the ledger",
+            "  --signer ADDRESS            key outside the process: vault:URL or command:/PATH (docs/signing-keys.md)",
+            "  --previous-signer ADDRESS   the signer that 'key rotate' is to replace",
+            "  --signer-timeout S          how long one call of a signer may take (default 5)",
+            "  --vault-token-file FILE     token for Vault; default: $VAULT_TOKEN",
+            "  --vault-ca FILE             authority of Vault's certificate (PEM); default: $VAULT_CACERT",
             "  --anchor-path FILE          second copy of the newest signed checkpoint, best on another disk",
             "  --checkpoint-interval S     how often to sign in interactive mode (default 60); 0: only at its end",
             "",
@@ -61,6 +84,11 @@ public final class EngineSettings {
                 || compactionThreshold != null
                 || blockchainBatchSize != null
                 || signingKey != null
+                || signer != null
+                || previousSigner != null
+                || signerTimeout != null
+                || vaultTokenFile != null
+                || vaultCa != null
                 || anchorPath != null
                 || checkpointInterval != null;
     }
@@ -89,6 +117,9 @@ public final class EngineSettings {
             Path file = file(text);
             return old -> old.withSigningKey(file);
         });
+        KeyHolder current = signer(streams, "signer", signer);
+        KeyHolder previous = signer(streams, "previous-signer", previousSigner);
+        options = options.withSigner(current).withPreviousSigner(previous);
         options = set(streams, "anchor-path", anchorPath, options, text -> {
             Path file = file(text);
             return old -> old.withAnchorPath(file);
@@ -97,6 +128,28 @@ public final class EngineSettings {
             long seconds = whole(text, 1L << 40);
             return old -> old.withCheckpointIntervalMillis(1000 * seconds);
         });
+    }
+
+    private @Nullable KeyHolder signer(Streams streams, String name, @Nullable String option) {
+        if ((option != null ? option : streams.variable(Setting.variable(name))).isEmpty()) {
+            return null;
+        }
+        Duration timeout = parsed(streams, "signer-timeout", signerTimeout, EngineSettings::timeLimit);
+        Path authorities = parsed(streams, "vault-ca", vaultCa, EngineSettings::file);
+        String usual = streams.variable("VAULT_CACERT");
+        Signers signers = new Signers(
+                timeout == null ? Signers.TIMEOUT : timeout,
+                streams.variable("VAULT_TOKEN"),
+                parsed(streams, "vault-token-file", vaultTokenFile, EngineSettings::file),
+                authorities != null || usual.isEmpty() ? authorities : file(usual));
+        return parsed(streams, name, option, signers::at);
+    }
+
+    private static Duration timeLimit(String text) {
+        if (!text.matches("[1-9]|[1-5][0-9]|60")) {
+            throw new UsageException("'" + text + "' is not a whole number from 1 to 60");
+        }
+        return Duration.ofSeconds(Long.parseLong(text));
     }
 
     /** The settings, each with the origin of its value. */
@@ -108,6 +161,11 @@ public final class EngineSettings {
                 Setting.of(streams, "compaction-threshold", compactionThreshold, usual.compactionThreshold() + ""),
                 Setting.of(streams, "blockchain-batch-size", blockchainBatchSize, usual.blockchainBatchSize() + ""),
                 Setting.of(streams, "signing-key", signingKey, "in the data directory"),
+                Setting.of(streams, "signer", signer, "none"),
+                Setting.of(streams, "previous-signer", previousSigner, "none"),
+                Setting.of(streams, "signer-timeout", signerTimeout, Signers.TIMEOUT.toSeconds() + ""),
+                Setting.of(streams, "vault-token-file", vaultTokenFile, "none"),
+                Setting.of(streams, "vault-ca", vaultCa, "none"),
                 Setting.of(streams, "anchor-path", anchorPath, "none"),
                 Setting.of(
                         streams,
@@ -134,13 +192,21 @@ public final class EngineSettings {
             @Nullable String option,
             Options options,
             Function<String, Function<Options, Options>> setting) {
+        Options changed =
+                parsed(streams, name, option, text -> setting.apply(text).apply(options));
+        return changed == null ? options : changed;
+    }
+
+    /** Parses the option, else its variable. Null if neither is set. */
+    private static <T> @Nullable T parsed(
+            Streams streams, String name, @Nullable String option, Function<String, T> parse) {
         String variable = Setting.variable(name);
         String text = option != null ? option : streams.variable(variable);
         if (option == null && text.isEmpty()) {
-            return options;
+            return null;
         }
         try {
-            return setting.apply(text).apply(options);
+            return parse.apply(text);
         } catch (IllegalArgumentException | UsageException e) {
             throw new UsageException((option != null ? "--" + name : variable) + ": " + e.getMessage());
         }

@@ -21,14 +21,16 @@ import picocli.CommandLine.Option;
             "",
             "The old key signs a checkpoint that covers the entry of the new key, and is then retired. What it",
             "signed stays valid. --receipt writes a receipt that proves the new key to anyone who trusts the old",
-            "one. The new key is generated, or read from --signing-key. If a change is interrupted, the next one",
-            "completes it. With shards, --ledger is needed.",
+            "one. The new key is the newest of --signer, or read from --signing-key, or generated. To leave a",
+            "signer, name it with --previous-signer. If a change is interrupted, the next one completes it. With",
+            "shards, --ledger is needed.",
             "",
             "Use --lost if no key can sign any more, or if the record of what was signed is lost or belongs to",
             "another history. Nothing proves the new key then: you must give it to every verifier yourself.",
             "",
             "Examples:",
             "  blockdb-cli key rotate --receipt handover.receipt",
+            "  blockdb-cli key rotate --signer command:/etc/blockdb/sign",
             "  blockdb-cli key rotate --lost"
         })
 final class KeyRotateCommand extends BaseCommand {

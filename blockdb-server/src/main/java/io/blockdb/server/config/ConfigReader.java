@@ -62,6 +62,9 @@ public final class ConfigReader {
         Path found = file(complaints);
         if (found != null) {
             SettingsFile.read(found, values, complaints);
+            if (file == null && environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
+                SignerSettings.refuseFromFile(values, complaints);
+            }
         }
         if (complaints.isEmpty()) {
             Constraints.check(values, complaints);

@@ -181,6 +181,8 @@ final class DatabaseSettings {
                 values.get(DISK_RESERVE),
                 values.get(DISK_WATERMARK),
                 values.get(SIGNING_KEY).orElse(null),
+                SignerSettings.signer(values, SignerSettings.SIGNER),
+                SignerSettings.signer(values, SignerSettings.PREVIOUS_SIGNER),
                 values.get(ANCHOR_PATH).orElse(null),
                 values.get(CHECKPOINT_INTERVAL),
                 values.get(CHECKPOINT_AT_CLOSE),

@@ -1,6 +1,7 @@
 package io.blockdb.server.config;
 
 import io.blockdb.db.Options;
+import io.blockdb.proof.KeyHolder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -51,6 +52,8 @@ public record ServerConfig(
      * @param diskReserve as {@link Options#diskReserve}
      * @param diskWatermark free space below which the server refuses writes
      * @param signingKey as {@link Options#signingKey}
+     * @param signer as {@link Options#signer}
+     * @param previousSigner as {@link Options#previousSigner}
      * @param anchorPath as {@link Options#anchorPath}
      * @param checkpointInterval as {@link Options#checkpointIntervalMillis}
      * @param checkpointAtClose as {@link Options#checkpointAtClose}
@@ -73,6 +76,8 @@ public record ServerConfig(
             long diskReserve,
             long diskWatermark,
             @Nullable Path signingKey,
+            @Nullable KeyHolder signer,
+            @Nullable KeyHolder previousSigner,
             @Nullable Path anchorPath,
             Duration checkpointInterval,
             boolean checkpointAtClose,
@@ -405,6 +410,8 @@ public record ServerConfig(
                 .withInlineValueLimit(database.inlineValueLimit)
                 .withDiskReserve(database.diskReserve)
                 .withSigningKey(database.signingKey)
+                .withSigner(database.signer)
+                .withPreviousSigner(database.previousSigner)
                 .withAnchorPath(database.anchorPath)
                 .withCheckpointIntervalMillis(database.checkpointInterval.toMillis())
                 .withCheckpointAtClose(database.checkpointAtClose)

@@ -11,6 +11,7 @@ final class Settings {
     static final List<Setting<?>> ALL = Stream.of(
                     ServerSettings.ALL,
                     DatabaseSettings.ALL,
+                    SignerSettings.ALL,
                     AuthSettings.ALL,
                     LimitSettings.ALL,
                     LoggingSettings.ALL,

@@ -4,6 +4,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.Position;
 import io.blockdb.db.Applied;
 import io.blockdb.db.Batch;
+import io.blockdb.db.CannotSignException;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
 import io.blockdb.db.Outcome;
@@ -23,6 +24,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,9 +76,12 @@ public final class Founding {
         environment.randomness().fill(id);
         LedgerId ledgerId = LedgerId.of(id);
         Origin origin = new Origin(options.ledgerName(), ledgerId);
-        SigningKey given = files.readGiven();
-        SigningKey signingKey = given != null ? given : KeyFiles.draw(environment.randomness());
-        VerifierKey verifierKey = signingKey.verifierKey(origin);
+        SigningKey drawn = null;
+        VerifierKey verifierKey = configuredKey(origin);
+        if (verifierKey == null) {
+            drawn = KeyFiles.draw(environment.randomness());
+            verifierKey = drawn.verifierKey(origin);
+        }
         Batch batch = new Batch(
                 "",
                 List.of(
@@ -85,8 +90,8 @@ public final class Founding {
                 List.of(Batch.NO_SALT, Batch.NO_SALT),
                 null);
         putEarlierKeysAside();
-        if (given == null) {
-            files.write(verifierKey.keyId(), signingKey);
+        if (drawn != null) {
+            files.write(verifierKey.keyId(), drawn);
         }
         SignedMemory.begin(fileSystem, keys, origin);
         Applied applied =
@@ -96,6 +101,18 @@ public final class Founding {
         }
         state.sync();
         state.publishAll();
+    }
+
+    /** The key of the configured signer or file, or null. */
+    private @Nullable VerifierKey configuredKey(Origin origin) throws IOException {
+        VerifierKey outside;
+        try {
+            outside = files.newestOfSigner(origin);
+        } catch (CannotSignException e) {
+            throw new CannotSignException("a new database needs its first key, but " + e.getMessage(), e);
+        }
+        SigningKey given = outside == null ? files.readGiven() : null;
+        return given == null ? outside : given.verifierKey(origin);
     }
 
     /**

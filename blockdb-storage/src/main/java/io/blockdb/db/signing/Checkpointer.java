@@ -88,7 +88,14 @@ final class Checkpointer {
                 open,
                 key -> others.isEmpty()
                         || key.node().equals(options.nodeName())
-                        || files.has(key.key().keyId()));
+                        || files.has(key.key().keyId())
+                        || (!others.contains(key.node()) && files.outsideWith(key.key()) != null));
+    }
+
+    /** As {@link #keys}, after the signers have said which keys they have. */
+    LedgerKeys keysToSign() throws IOException {
+        files.learn();
+        return keys();
     }
 
     /**
@@ -205,6 +212,17 @@ final class Checkpointer {
     }
 
     /**
+     * Whether this is a member whose key has outlived its disk. It has signed only what a majority had, so a new
+     * checkpoint of another member extends all of that, and can replace the lost anchor.
+     */
+    boolean needsAnchorOfOthers() throws IOException {
+        return !files.signers().isEmpty()
+                && replication != null
+                && !replication.otherNodes().isEmpty()
+                && memory.each().isEmpty();
+    }
+
+    /**
      * Remembers a checkpoint that another node signed. From then on this node extends it, and signs with a key that it covers.
      *
      * @throws CannotSignException if it belongs to another ledger, or covers more than this database has
@@ -219,6 +237,9 @@ final class Checkpointer {
                 throw new CannotSignException("the checkpoint of another node cannot be used: " + problem);
             }
             requireExtends(signed);
+            if (needsAnchorOfOthers()) {
+                memory.remember(signed);
+            }
             Signed known = remembered(keys);
             if (known == null || known.checkpoint().treeSize() < signed.treeSize()) {
                 memory.remember(signed);
@@ -257,9 +278,7 @@ final class Checkpointer {
 
     /** The anchor has a checkpoint that covers these blocks, so this one says nothing new and needs no record. */
     private Checkpoint signAgain(Checkpoint known, long blocks, Hash root) throws IOException {
-        LedgerKeys keys = keys();
-        KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, known);
-        return chosen.sign(blocks, root);
+        return KeyChoice.choose(files, keysToSign(), known).sign(blocks, root);
     }
 
     /**
@@ -320,6 +339,9 @@ final class Checkpointer {
             Signed before = remembered(keys);
             if (before != null && before.covers(end)) {
                 return before;
+            }
+            if (!files.signers().isEmpty()) {
+                keys = keysToSign();
             }
             KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, before == null ? null : before.checkpoint());
             if (ledger.syncedBlocks() < end.blocks()) {

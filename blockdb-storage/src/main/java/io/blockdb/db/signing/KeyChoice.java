@@ -15,9 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the key that signs. A key must be active, allowed to sign, and available. The key in the configured file is
- * preferred, then the oldest one; there is a second key only during a rotation. If there is no key, the exception
- * explains the problem and the remedies.
+ * Chooses the key that signs. A key must be active, allowed to sign, and available. The configured signer or file
+ * is preferred, then the oldest key; there is a second key only during a rotation. If there is no key, the exception
+ * explains the problem and the remedies. No signer is called here: what {@link KeyFiles#learn} has found counts.
  */
 final class KeyChoice {
     private static final String WHEN_LOST =
@@ -48,7 +48,8 @@ final class KeyChoice {
     }
 
     private static Chosen choose(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
-        Chosen given = given(files, keys);
+        OutsideKey signer = files.signer();
+        Chosen given = signer == null ? given(files, keys) : ofSigner(signer, keys);
         return given != null && keys.maySign(given.key(), signedSize) ? given : fromDirectory(files, keys, signedSize);
     }
 
@@ -58,7 +59,10 @@ final class KeyChoice {
      */
     static @Nullable String problem(KeyFiles files, LedgerKeys keys) {
         try {
-            if (!keys.active().isEmpty()) {
+            if (files.signers().stream().anyMatch(OutsideKey::isUnknown)) {
+                return null;
+            }
+            if (!keys.active().isEmpty() || (files.signer() != null && waitsInVain(files.signer(), keys))) {
                 Chosen unused = choose(files, keys, Long.MAX_VALUE);
             }
             return null;
@@ -69,6 +73,11 @@ final class KeyChoice {
                     + (e instanceof AccessDeniedException ? ": permission denied" : "")
                     + ". The user who runs BlockDB must be able to read this file";
         }
+    }
+
+    /** Whether a member without a key cannot add the signer's. */
+    private static boolean waitsInVain(OutsideKey signer, LedgerKeys keys) {
+        return signer.failure() != null || keys.all().stream().anyMatch(key -> signer.has(key.key()));
     }
 
     private static long size(@Nullable Checkpoint newest) {
@@ -82,6 +91,9 @@ final class KeyChoice {
      * @throws CannotSignException if no key can sign
      */
     static Chosen chooseOlder(KeyFiles files, LedgerKeys keys, @Nullable Checkpoint newest) throws IOException {
+        if (files.signer() != null) {
+            return fromDirectory(files, keys, size(newest));
+        }
         SigningKey given = files.readGiven();
         boolean isNew =
                 given != null && keys.find(given.verifierKey(keys.origin()).keyId()) == null;
@@ -97,8 +109,12 @@ final class KeyChoice {
                 problems.add("key " + keyId + " may sign only after a checkpoint signed by an older key covers block "
                         + key.height() + ", which added it");
             } else if (!files.has(keyId)) {
-                problems.add(files.path(keyId)
-                        + " is missing: restore it from a backup, or configure its file as signing key");
+                Chosen elsewhere = elsewhere(files, key);
+                if (elsewhere != null) {
+                    return elsewhere;
+                }
+                problems.add(files.path(keyId) + " is missing: restore it from a backup, or configure its file as"
+                        + " signing key. If it is outside the process, configure its signer");
             } else {
                 try {
                     return new Chosen(key, files.read(keyId, keys.origin()));
@@ -107,6 +123,7 @@ final class KeyChoice {
                 }
             }
         }
+        files.requireSignersWorking();
         if (active.isEmpty() && keys.all().stream().anyMatch(LedgerKey::active)) {
             throw new CannotSignException(
                     "this member has no key in the ledger yet: it adds one as soon as the cluster takes writes");
@@ -118,6 +135,48 @@ final class KeyChoice {
         }
         throw new CannotSignException(
                 "no key can sign for this ledger: " + String.join("; ", problems) + "." + WHEN_LOST);
+    }
+
+    /** A key that is not in the directory, with the signer or the configured file that has it. Null if none has. */
+    private static @Nullable Chosen elsewhere(KeyFiles files, LedgerKey key) throws IOException {
+        OutsideKey outside = files.outsideWith(key.key());
+        if (outside != null) {
+            outside.requireWorking();
+            return new Chosen(key, outside);
+        }
+        SigningKey given = files.isGiven(key.key()) ? files.readGiven() : null;
+        return given == null ? null : new Chosen(key, given);
+    }
+
+    /**
+     * The oldest active key of this node that the signer has.
+     *
+     * @throws CannotSignException if there is none, or the signer does not work
+     */
+    private static Chosen ofSigner(OutsideKey signer, LedgerKeys keys) throws CannotSignException {
+        signer.requireWorking();
+        for (LedgerKey key : keys.active()) {
+            if (signer.has(key.key())) {
+                return new Chosen(key, signer);
+            }
+        }
+        for (LedgerKey key : keys.all()) {
+            if (signer.has(key.key())) {
+                throw taken(signer, key);
+            }
+        }
+        throw new CannotSignException("the signer " + signer + " has no key of this ledger; active are "
+                + ids(keys.active()) + ". 'key rotate' adds its key.");
+    }
+
+    /** Says why the signer's key, which the ledger has already, cannot become a key of this node. */
+    static CannotSignException taken(OutsideKey signer, LedgerKey key) {
+        String which = "key " + key.key().keyId() + " of the signer " + signer;
+        return new CannotSignException(
+                key.active()
+                        ? which + " belongs to member " + key.node() + "; give each member a key of its own"
+                        : which + " was retired by block " + key.retiredAtHeight()
+                                + " and no longer signs; configure the current key, or give the signer a new one");
     }
 
     /**

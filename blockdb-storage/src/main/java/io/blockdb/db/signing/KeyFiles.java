@@ -7,6 +7,7 @@ import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
+import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.SigningKey;
@@ -18,13 +19,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The private keys: {@code keys/KEYID.pem} in the data directory, and the configured file. Keys are never deleted, and
- * their content is never shown.
+ * The private keys: {@code keys/KEYID.pem} in the data directory, and the configured file, and the configured signers.
+ * Keys are never deleted, and their content is never shown. Only the options name a signer, never the directory.
  *
  * <p>Threading: any thread; only one at a time may write.
  */
@@ -43,27 +46,86 @@ public final class KeyFiles {
     private final FileSystem fileSystem;
     private final Path directory;
     private volatile @Nullable Path given;
+    private final @Nullable OutsideKey signer;
+    private final @Nullable OutsideKey previous;
 
-    KeyFiles(FileSystem fileSystem, Path directory, @Nullable Path given) {
-        this.fileSystem = fileSystem;
+    private KeyFiles(Path directory, Options options) {
+        this.fileSystem = options.environment().fileSystem();
         this.directory = directory;
-        this.given = given;
+        this.given = options.signingKey();
+        this.signer = outside(options.signer(), options);
+        this.previous = outside(options.previousSigner(), options);
+    }
+
+    private static @Nullable OutsideKey outside(@Nullable KeyHolder holder, Options options) {
+        return holder == null || options.readOnly() ? null : new OutsideKey(holder);
     }
 
     public static KeyFiles of(DataDirectory directory, Options options) {
-        return new KeyFiles(options.environment().fileSystem(), directory.keys(), options.signingKey());
+        return new KeyFiles(directory.keys(), options);
     }
 
     /** The key files of the database in a directory. */
     public static KeyFiles in(Path root, Options options) {
-        return new KeyFiles(options.environment().fileSystem(), DataDirectory.keysIn(root), options.signingKey());
+        return new KeyFiles(DataDirectory.keysIn(root), options);
     }
 
-    /** Whether the data directory or the configured file has the private side of a key. */
+    /**
+     * Whether the data directory, the configured file or a signer has the private side of a key.
+     *
+     * @throws CannotSignException if a signer has never answered, so that this is unknown
+     */
     public boolean holds(VerifierKey key) throws IOException {
+        learn();
+        if (has(key.keyId()) || outsideWith(key) != null || isGiven(key)) {
+            return true;
+        }
+        requireSignersWorking();
+        return false;
+    }
+
+    /** Whether the configured file has this key. */
+    boolean isGiven(VerifierKey key) throws IOException {
         SigningKey configured = readGiven();
-        return has(key.keyId())
-                || (configured != null && configured.verifierKey(key.origin()).equals(key));
+        return configured != null && configured.verifierKey(key.origin()).equals(key);
+    }
+
+    /** The configured signer, or null. */
+    @Nullable
+    OutsideKey signer() {
+        return signer;
+    }
+
+    /** The signer and the previous signer, as far as they are configured. */
+    List<OutsideKey> signers() {
+        return Stream.of(signer, previous).filter(Objects::nonNull).toList();
+    }
+
+    /** Asks the signers for their public keys, unless they have told them. */
+    void learn() {
+        signers().forEach(OutsideKey::learn);
+    }
+
+    /** The signer that is known to have a key, or null. Calls none. */
+    @Nullable
+    OutsideKey outsideWith(VerifierKey key) {
+        return signers().stream().filter(each -> each.has(key)).findFirst().orElse(null);
+    }
+
+    /** @throws CannotSignException if the last call of a signer failed */
+    void requireSignersWorking() throws CannotSignException {
+        for (OutsideKey each : signers()) {
+            each.requireWorking();
+        }
+    }
+
+    /**
+     * The newest key of the configured signer, or null if none is configured.
+     *
+     * @throws CannotSignException if it cannot sign with that key now
+     */
+    public @Nullable VerifierKey newestOfSigner(Origin origin) throws IOException {
+        return signer == null ? null : VerifierKey.of(origin, signer.newest());
     }
 
     /** Renames the file of a key, so that it is not used. Returns whether there was one. */

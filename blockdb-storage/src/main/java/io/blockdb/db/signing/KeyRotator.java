@@ -8,6 +8,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.KeyHolder;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.SigningKey;
 import io.blockdb.proof.VerifierKey;
@@ -19,8 +20,8 @@ import java.util.List;
  * Changes the signing key.
  *
  * <ol>
- * <li>Write the new key to disk: a generated one, or use the one in the configured file. A crash leaves the file, and
- *   the next rotation uses it.
+ * <li>Write the new key to disk: a generated one, or use the one of the configured signer or file. A crash leaves the
+ *   file, and the next rotation uses it.
  * <li>Commit its entry in {@code _keys}. The old key keeps signing. After a crash the next rotation continues here.
  * <li>Have the old key sign a checkpoint that covers this entry. This is the handover.
  * <li>Retire the old key with an entry. From then on the new key signs.
@@ -58,10 +59,15 @@ final class KeyRotator {
     /** As {@code BlockDb.rotateKey}. */
     KeyRotation rotate() throws IOException {
         open.checkWritable();
-        LedgerKeys keys = checkpointer.keys();
+        OutsideKey signer = checkpointer.files().signer();
+        if (signer != null) {
+            byte[] unused = signer.newest(); // It may have a new key. An interrupted rotation also needs it working.
+        }
+        LedgerKeys keys = checkpointer.keysToSign();
         Checkpointer.Signed newest = checkpointer.newest();
         Checkpoint before = newest == null ? null : newest.checkpoint();
-        KeyChoice.chooseOlder(checkpointer.files(), keys, before);
+        KeyChoice.Chosen old = KeyChoice.chooseOlder(checkpointer.files(), keys, before);
+        KeyHolder.test(old.holder(), old.key().key().publicKey());
         List<LedgerKey> atHand = atHand(keys);
         // With more than one key, a rotation was interrupted after its second step.
         LedgerKey added = atHand.size() > 1 ? atHand.get(atHand.size() - 1) : add(keys);
@@ -80,11 +86,23 @@ final class KeyRotator {
         if (checkpointer.files().has(added.key().keyId())) {
             checkpointer.files().leaveGiven();
         }
-        checkpointer.checkpoint();
+        signIfPossible();
         return new KeyRotation(
                 added.key(),
                 retired.stream().map(LedgerKey::key).toList(),
                 signedByOlder ? receipts.of(added.sequence(), cover) : null);
+    }
+
+    /** The rotation is complete. An outage of the new signer must not keep its result from the caller. */
+    private void signIfPossible() throws IOException {
+        try {
+            checkpointer.checkpoint();
+        } catch (CannotSignException e) {
+            OutsideKey signer = checkpointer.files().signer();
+            if (signer == null || signer.failure() == null) {
+                throw e;
+            }
+        }
     }
 
     /** The active keys of this node whose private side is there. */
@@ -94,7 +112,9 @@ final class KeyRotator {
         List<LedgerKey> found = new ArrayList<>();
         for (LedgerKey key : keys.active()) {
             String id = key.key().keyId();
-            if (id.equals(givenId) || checkpointer.files().has(id)) {
+            if (id.equals(givenId)
+                    || checkpointer.files().has(id)
+                    || checkpointer.files().outsideWith(key.key()) != null) {
                 found.add(key);
             }
         }
@@ -104,10 +124,11 @@ final class KeyRotator {
     /** As {@code BlockDb.addNodeKey}. */
     long addNodeKey() throws IOException {
         open.checkWritable();
-        LedgerKeys keys = checkpointer.keys();
+        LedgerKeys keys = checkpointer.keysToSign();
         List<LedgerKey> atHand = atHand(keys);
         LedgerKey own;
         if (atHand.isEmpty()) {
+            checkpointer.files().requireSignersWorking(); // A key that cannot be reached is not lost.
             List<LedgerKey> lost = keys.active();
             if (keys.all().stream().filter(LedgerKey::active).allMatch(lost::contains)) {
                 throw new CannotSignException(
@@ -122,6 +143,8 @@ final class KeyRotator {
             writes.commit(operations);
             keys = checkpointer.keys();
             own = requireAdded(keys, key);
+        } else if (checkpointer.needsAnchorOfOthers()) {
+            return open.ledger().syncedBlocks() - 1;
         } else {
             own = atHand.get(0);
         }
@@ -146,7 +169,11 @@ final class KeyRotator {
     /** As {@code BlockDb.replaceLostKey}. */
     KeyRotation replaceLost() throws IOException {
         open.checkWritable();
-        LedgerKeys keys = checkpointer.keys();
+        OutsideKey signer = checkpointer.files().signer();
+        if (signer != null) {
+            byte[] unused = signer.newest(); // It may have a new key, or have lost one.
+        }
+        LedgerKeys keys = checkpointer.keysToSign();
         boolean forget = !knowsWhatWasSigned(keys);
         List<LedgerKey> lost = keys.active();
         List<Operation> operations = new ArrayList<>();
@@ -160,7 +187,7 @@ final class KeyRotator {
         if (forget) {
             checkpointer.startAnew(key);
         }
-        checkpointer.checkpoint();
+        signIfPossible();
         return new KeyRotation(key, lost.stream().map(LedgerKey::key).toList(), null);
     }
 
@@ -197,12 +224,16 @@ final class KeyRotator {
     }
 
     /**
-     * Returns a key on disk that the ledger never had: the configured one, one that an interrupted rotation left, or a
-     * new one.
+     * Returns a key that the ledger never had: the configured one, one that an interrupted rotation left, or a new one.
+     * With a signer it is never a key file.
      */
     private VerifierKey newKey(LedgerKeys keys) throws IOException {
         KeyFiles files = checkpointer.files();
         Origin origin = keys.origin();
+        OutsideKey signer = files.signer();
+        if (signer != null) {
+            return newKeyOf(signer, keys);
+        }
         SigningKey given = files.readGiven();
         if (given != null && keys.find(given.verifierKey(origin).keyId()) == null) {
             return given.verifierKey(origin);
@@ -219,5 +250,19 @@ final class KeyRotator {
                 return key;
             }
         }
+    }
+
+    private static VerifierKey newKeyOf(OutsideKey signer, LedgerKeys keys) throws IOException {
+        VerifierKey key = VerifierKey.of(keys.origin(), signer.newest());
+        LedgerKey known = keys.find(key.keyId());
+        if (known == null) {
+            return key;
+        }
+        if (!keys.active().contains(known)) {
+            throw KeyChoice.taken(signer, known);
+        }
+        throw new CannotSignException("the signer " + signer + " has no newer key than " + key.keyId()
+                + ", which the ledger has already. Rotate the key in Vault first. To move to another signer or to a"
+                + " key file, configure this one as previous signer.");
     }
 }

@@ -59,6 +59,14 @@ public final class Signing {
         this.interval = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0
                 ? new CheckpointInterval(checkpointer, options.checkpointIntervalMillis())
                 : null;
+        checkpointer.files().signers().forEach(signer -> signer.watch(this::signerIsBack));
+    }
+
+    /** Signs what the outage has left unsigned, without waiting for the next interval. */
+    private void signerIsBack() {
+        if (interval != null) {
+            interval.wake();
+        }
     }
 
     /** As {@code BlockDb.checkpoint}. */
@@ -167,8 +175,12 @@ public final class Signing {
         return key != null || interval == null ? key : interval.refusal();
     }
 
-    /** Reads the private key now, so that nobody has to ask for a receipt to learn that it is unusable. */
+    /**
+     * Reads the private key now, so that nobody has to ask for a receipt to learn that it is unusable. Signers are
+     * tested in the background.
+     */
     private @Nullable String keyProblem() {
+        checkpointer.files().signers().forEach(OutsideKey::keepTesting);
         try {
             open.index().checkReadable(); // without the index, finding the keys reads the whole ledger
             return KeyChoice.problem(checkpointer.files(), checkpointer.keys());
@@ -230,6 +242,7 @@ public final class Signing {
 
     /** Ends the thread that signs, so that the database can be closed. */
     public void stop() {
+        checkpointer.files().signers().forEach(OutsideKey::stop);
         CheckpointInterval signer = interval;
         boolean interrupted = false;
         for (boolean ended = signer == null; !ended && signer != null; ) {

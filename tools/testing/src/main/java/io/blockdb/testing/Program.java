@@ -31,9 +31,12 @@ public enum Program {
     /** The one of util-linux. That of BSD has other options. */
     SCRIPT("bsdutils", List.of("script"), "--version"),
     SHA256SUM("coreutils", List.of("sha256sum"), "--version"),
+    /** Its tests also need pkcs11-tool, which has no option that succeeds without a token. */
+    SOFTHSM("softhsm2 opensc", List.of("softhsm2-util"), "--version"),
     SQLITE3("sqlite3", List.of("sqlite3"), "--version"),
     /** The package of its HTTP destination brings the program. Debian has it on the PATH of root only. */
-    SYSLOG_NG("syslog-ng-mod-http", List.of("syslog-ng", "/usr/sbin/syslog-ng"), "--version");
+    SYSLOG_NG("syslog-ng-mod-http", List.of("syslog-ng", "/usr/sbin/syslog-ng"), "--version"),
+    VAULT("", List.of("vault"), "version");
 
     private static final String REQUIRED = "BLOCKDB_REQUIRE_PROGRAMS";
 

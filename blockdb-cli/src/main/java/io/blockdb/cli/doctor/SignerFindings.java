@@ -1,0 +1,64 @@
+package io.blockdb.cli.doctor;
+
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.output.Failure;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Options;
+import io.blockdb.proof.KeyHolder;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/** Findings about the signers that the user has configured. Each signs a test text, which is no checkpoint. */
+final class SignerFindings {
+    private static final String SECTION = "database";
+
+    private SignerFindings() {}
+
+    /** Returns the findings; none without a signer. */
+    static List<Finding> all(Options options, DatabaseSource source) {
+        List<Finding> findings = new ArrayList<>();
+        if (options.signer() != null) {
+            findings.add(of("signer", options.signer(), source, "run 'key rotate' to move the ledger to it"));
+        }
+        if (options.previousSigner() != null) {
+            findings.add(of("previous signer", options.previousSigner(), source, "remove this setting"));
+        }
+        return findings;
+    }
+
+    private static Finding of(String name, KeyHolder signer, DatabaseSource source, String whenUnused) {
+        List<LedgerKey> keys = keys(source);
+        try {
+            List<byte[]> held = signer.publicKeys();
+            for (LedgerKey key : keys) {
+                byte[] publicKey = key.key().publicKey();
+                if (key.active() && held.stream().anyMatch(each -> Arrays.equals(each, publicKey))) {
+                    KeyHolder.test(signer, publicKey);
+                    return Finding.ok(
+                            SECTION,
+                            name,
+                            signer + " signs with key " + key.key().keyId());
+                }
+            }
+            KeyHolder.test(signer, held.get(held.size() - 1));
+        } catch (IOException e) {
+            return Finding.problem(
+                    SECTION, name, signer + " does not work: " + Failure.text(e), "see docs/signing-keys.md");
+        }
+        return keys.isEmpty()
+                ? Finding.ok(SECTION, name, signer + " works")
+                : Finding.warning(SECTION, name, signer + " works, but has no active key of this ledger", whenUnused);
+    }
+
+    /** Empty if the database cannot be read, which is a finding of its own. */
+    private static List<LedgerKey> keys(DatabaseSource source) {
+        try {
+            return source.reading(Database::keys);
+        } catch (IOException e) {
+            return List.of();
+        }
+    }
+}

@@ -177,7 +177,7 @@ class SignerTest {
     }
 
     @Test
-    void aSignerThatHangsHoldsUpOneRequestAndNoWrite() throws Exception {
+    void aSignerThatHangsHoldsUpFewRequestsAndNoWrite() throws Exception {
         try (BlockDb db = open(outside)) {
             Checkpoint first = db.checkpoint();
             put(db);
@@ -189,11 +189,20 @@ class SignerTest {
             await(() -> service.calls.get() > calls);
             service.gate = new CompletableFuture<>();
 
-            put(db);
-            assertEquals(first, db.newestCheckpoint());
-            assertNotNull(db.receipt(0));
-            hanging.complete(false);
-            await(asked::isDone);
+            List<FutureTask<Checkpoint>> more = Stream.generate(() -> new FutureTask<>(db::checkpoint))
+                    .limit(16 + 6)
+                    .toList();
+            more.forEach(request -> new Thread(request).start());
+            try {
+                await(() -> more.stream().filter(FutureTask::isDone).count() == 6);
+                assertRefused("is slow, and other requests wait", db::checkpoint);
+                put(db);
+                assertEquals(first, db.newestCheckpoint());
+                assertNotNull(db.receipt(0));
+            } finally {
+                hanging.complete(false);
+            }
+            await(() -> asked.isDone() && more.stream().allMatch(FutureTask::isDone));
 
             // The signer hangs again, but nobody waits for it.
             assertRefused("it is down", db::checkpoint);

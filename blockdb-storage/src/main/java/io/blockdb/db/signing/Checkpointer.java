@@ -14,7 +14,6 @@ import io.blockdb.proof.Origin;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.util.Set;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +43,7 @@ final class Checkpointer {
     private final @Nullable Replication replication;
     private final KeyFiles files;
     private final SignedMemory memory;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final SigningLock lock;
 
     /** Whether the anchor was read. Guarded by {@link #lock}. */
     private boolean remembered;
@@ -73,6 +72,7 @@ final class Checkpointer {
         this.options = options;
         this.replication = replication;
         this.files = KeyFiles.of(directory, options);
+        this.lock = new SigningLock(files.signers());
         this.memory = SignedMemory.of(directory, options);
     }
 
@@ -109,7 +109,7 @@ final class Checkpointer {
         if (known != null && newestSize() == known.checkpoint().treeSize()) {
             return known;
         }
-        lock.lock();
+        lock.lockForRequest();
         try {
             remembered &= !options.readOnly();
             return remembered(keys());
@@ -197,7 +197,12 @@ final class Checkpointer {
         LedgerPoint end = ledger.head();
         boolean done = end == null || covers(newest, end);
         while (end != null && !done && !stopped.getAsBoolean()) {
-            done = step(end) != null;
+            lock.lock(); // The background thread is never turned away.
+            try {
+                done = step(end) != null;
+            } finally {
+                lock.unlock();
+            }
         }
     }
 
@@ -278,7 +283,12 @@ final class Checkpointer {
 
     /** The anchor has a checkpoint that covers these blocks, so this one says nothing new and needs no record. */
     private Checkpoint signAgain(Checkpoint known, long blocks, Hash root) throws IOException {
-        return KeyChoice.choose(files, keysToSign(), known).sign(blocks, root);
+        lock.lockForRequest();
+        try {
+            return KeyChoice.choose(files, keysToSign(), known).sign(blocks, root);
+        } finally {
+            lock.unlock();
+        }
     }
 
     /**
@@ -308,7 +318,7 @@ final class Checkpointer {
     /** Approximate number of bytes to read back before a checkpoint can cover all writes completed before the call. */
     long bytesToReadBack() throws IOException {
         LedgerPoint end = requireHead();
-        lock.lock();
+        lock.lockForRequest();
         try {
             return covers(remembered(keys()), end) ? 0 : readBackBehind(newest).bytesTo(end, options.segmentSize());
         } finally {
@@ -333,7 +343,7 @@ final class Checkpointer {
      * returns null.
      */
     private @Nullable Signed step(LedgerPoint end) throws IOException {
-        lock.lock();
+        lock.lockForRequest();
         try {
             LedgerKeys keys = keys();
             Signed before = remembered(keys);

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>After a failed call, further calls fail at once, and a thread tests the signer until it works again. Otherwise
  * every request for a proof would wait for the time limit, and such requests would take the threads that writes need.
  *
- * <p>Threading: any thread. No lock is held during a call.
+ * <p>Threading: any thread.
  */
 final class OutsideKey implements KeyHolder {
     private static final Logger LOG = LoggerFactory.getLogger(OutsideKey.class);
@@ -34,6 +35,7 @@ final class OutsideKey implements KeyHolder {
     private final KeyHolder holder;
     private final Semaphore wakeUp = new Semaphore(0);
     private final CountDownLatch tested = new CountDownLatch(1);
+    private final AtomicInteger calls = new AtomicInteger();
 
     /** Empty until the signer has answered. */
     private volatile List<byte[]> known = List.of();
@@ -67,6 +69,11 @@ final class OutsideKey implements KeyHolder {
     /** Whether the signer has neither answered nor failed yet. */
     boolean isUnknown() {
         return known.isEmpty() && failure == null;
+    }
+
+    /** Whether somebody waits for its answer now. The background tests do not count. */
+    boolean isCalled() {
+        return calls.get() > 0;
     }
 
     /** Why the last call failed, or null. */
@@ -133,6 +140,7 @@ final class OutsideKey implements KeyHolder {
         if (whenBack != null) {
             requireWorking();
         }
+        calls.incrementAndGet();
         try {
             T result = call.run();
             if (whenBack == null) {
@@ -145,6 +153,8 @@ final class OutsideKey implements KeyHolder {
                 wakeUp.release();
             }
             throw new CannotSignException(reason, e);
+        } finally {
+            calls.decrementAndGet();
         }
     }
 

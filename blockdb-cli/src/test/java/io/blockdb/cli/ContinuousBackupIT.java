@@ -67,7 +67,7 @@ final class ContinuousBackupIT {
         String name = seaweed.newBucket(true);
         proxy = new FaultyProxy(seaweed.port());
         url = seaweed.url(name, "Smith & Co+1");
-        variables.put("BLOCKDB_BACKUP_URL", url.replace(":" + seaweed.port(), ":" + proxy.port()) + "&timeout=2");
+        variables.put("BLOCKDB_BACKUP_URL", url.replace(":" + seaweed.port(), ":" + proxy.port()));
         variables.put("BLOCKDB_BACKUP_INTERVAL", "100ms");
         variables.put("BLOCKDB_BACKUP_LOCK", "1d");
     }
@@ -95,6 +95,9 @@ final class ContinuousBackupIT {
         await("the backup catches up", () -> {
             long passed = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
             Map<?, ?> backup = backup(client);
+            assertTrue(
+                    passed < 120_000,
+                    () -> "the backup is behind: " + client.admin().health());
             return backup.get("state").equals("active") && ((Number) backup.get("lag_ms")).longValue() < passed;
         });
     }
@@ -181,9 +184,11 @@ final class ContinuousBackupIT {
 
     @Test
     void writesGoOnWhileRequestsHangAndFail() throws Exception {
+        variables.merge("BLOCKDB_BACKUP_URL", "&timeout=3", String::concat);
         try (ServerProcess server = ServerProcess.start(temp, variables);
                 BlockDbClient client = server.client().build()) {
             client.createTable(PEOPLE);
+            awaitCopied(client);
             proxy.decide(request -> Fault.SILENCE);
             AtomicInteger written = new AtomicInteger();
             Runnable write = () -> client.put(Key.of(PEOPLE.name(), "key"), "value " + written.incrementAndGet());

@@ -78,14 +78,16 @@ final class S3Bucket implements Bucket {
         }
         List<String> names = new ArrayList<>();
         for (int pages = 0; pages < PAGES_MAX; pages++) {
-            query.put("max-keys", Integer.toString(Math.min(PAGE, limit - names.size())));
+            // In a bucket with versions, SeaweedFS repeats the name after which it should begin.
+            query.put("max-keys", Integer.toString(Math.min(PAGE - 1, limit - names.size()) + 1));
             Xml page = page(query, "ListBucketResult");
             for (Xml object : page.all("Contents")) {
                 String name = name(object, prefix);
-                if (name == null) {
+                String before = names.isEmpty() ? after : names.get(names.size() - 1);
+                if (name == null || name.equals(before)) {
                     continue;
                 }
-                if (Buckets.ORDER.compare(name, names.isEmpty() ? after : names.get(names.size() - 1)) <= 0) {
+                if (Buckets.ORDER.compare(name, before) < 0) {
                     throw new IOException("the listing of " + url + " is not sorted at " + name);
                 }
                 names.add(name);

@@ -11,6 +11,7 @@ final class Settings {
     static final List<Setting<?>> ALL = Stream.of(
                     ServerSettings.ALL,
                     DatabaseSettings.ALL,
+                    SignerSettings.ALL,
                     BackupSettings.ALL,
                     AuthSettings.ALL,
                     LimitSettings.ALL,

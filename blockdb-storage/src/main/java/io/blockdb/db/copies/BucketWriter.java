@@ -77,10 +77,6 @@ public final class BucketWriter {
         }
         List<Long> cut = cuts.take();
         requireReached(ends, cut);
-        Point before = point;
-        if (lacks(cut) && before != null && !objects.has(before)) {
-            throw lost(before);
-        }
         while (lacks(cut)) {
             writeStep(cut);
         }
@@ -111,6 +107,10 @@ public final class BucketWriter {
         }
         Step step = new Step(steps, blocks, bytes);
         List<End> after = endsAfter(step);
+        Point before = point;
+        if (before != null && before.steps() == steps && !objects.has(before)) {
+            throw lost(before);
+        }
         sure = false;
         objects.put(step);
         for (int shard = 0; shard < shards.size(); shard++) {

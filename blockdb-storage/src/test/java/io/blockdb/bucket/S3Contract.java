@@ -94,7 +94,10 @@ abstract class S3Contract extends BucketContract {
 
     @Test
     void takesAContinuousBackupAndItsErasures() throws Exception {
-        Bucket bucket = Buckets.open(server().url(server().newBucket(true), "a b+c"), S3Server.VARIABLES);
+        checkBackup(Buckets.open(server().url(server().newBucket(true), "a b+c"), S3Server.VARIABLES));
+    }
+
+    static void checkBackup(Bucket bucket) throws IOException {
         TableName people = TableName.of("people");
         try (BlockDb db = BlockDb.open(
                 Path.of("/db"),

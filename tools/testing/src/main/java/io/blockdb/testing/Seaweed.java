@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * SeaweedFS, a real S3 server. It takes seconds to start, so all tests of a JVM share one, and it ends with the JVM.
- * curl signs the requests of this class. Their keys must need no escaping.
+ * In its first 15 seconds, only one bucket takes objects without a wait. curl signs the requests of this class. Their keys must need no escaping.
  */
 public final class Seaweed implements S3Server {
     private static @Nullable Seaweed shared;
@@ -38,15 +38,17 @@ public final class Seaweed implements S3Server {
 
     private Seaweed(String weed) throws IOException, InterruptedException {
         Path directory = Files.createTempDirectory("seaweed");
-        List<String> command = new ArrayList<>(List.of(weed, "server", "-dir=" + directory, "-s3", "-s3.port=" + port));
+        List<String> command = new ArrayList<>(List.of(weed, "server", "-dir=" + directory, "-s3"));
         command.addAll(List.of("-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-s3.port.iceberg=0", "-master.telemetry=false"));
         command.addAll(List.of("-master.volumeSizeLimitMB=256", "-volume.max=1000", "-master.peers=none"));
         command.add("-filer.localSocket=" + directory.resolve("filer.sock"));
         command.add("-s3.localSocket=" + directory.resolve("s3.sock"));
-        command.add("-s3.port.grpc=" + Ports.reserve());
-        for (String part : List.of("master", "volume", "filer")) {
-            command.add("-" + part + ".port=" + Ports.reserve());
-            command.add("-" + part + ".port.grpc=" + Ports.reserve());
+        List<Path> sockets = new ArrayList<>();
+        for (String part : List.of("master", "volume", "filer", "s3")) {
+            int grpc = Ports.reserve();
+            command.add("-" + part + ".port=" + (part.equals("s3") ? port : Ports.reserve()));
+            command.add("-" + part + ".port.grpc=" + grpc);
+            sockets.add(Path.of("/tmp/seaweedfs-" + part + "-grpc-" + grpc + ".sock")); // No option moves these.
         }
         Path log = directory.resolve("log");
         ProcessBuilder builder = new ProcessBuilder(command)
@@ -54,12 +56,13 @@ public final class Seaweed implements S3Server {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         builder.environment().putAll(VARIABLES);
+        builder.environment().put("WEED_MASTER_VOLUME_GROWTH_COPY_1", "1"); // One volume for each bucket, not seven.
         Process process = builder.start();
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(process, directory)));
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(process, directory, sockets)));
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         while (true) {
             try {
-                overwrite(newBucket(false), "ready", new byte[1]);
+                newBucket(false);
                 return;
             } catch (IOException notYet) {
                 if (process.waitFor(250, TimeUnit.MILLISECONDS) || System.nanoTime() - deadline > 0) {
@@ -69,10 +72,13 @@ public final class Seaweed implements S3Server {
         }
     }
 
-    private static void stop(Process process, Path directory) {
+    private static void stop(Process process, Path directory, List<Path> sockets) {
         process.destroyForcibly().onExit().join();
         try {
             Directories.delete(directory);
+            for (Path socket : sockets) {
+                Files.deleteIfExists(socket);
+            }
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -39,6 +39,7 @@ class ArchitectureTest {
             Map.entry("input", List.of()),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
+            Map.entry("anchors", List.of("base", "io", "proof")),
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
             Map.entry("ledger", List.of("base", "io", "proof")),

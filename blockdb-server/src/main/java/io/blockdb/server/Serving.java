@@ -4,6 +4,7 @@ import io.blockdb.db.Clocks;
 import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
 import io.blockdb.io.Environment;
+import io.blockdb.server.anchors.Anchors;
 import io.blockdb.server.config.Exposure;
 import io.blockdb.server.config.FileHandles;
 import io.blockdb.server.config.ServerConfig;
@@ -44,6 +45,7 @@ record Serving(
         Gate gate,
         MemoryBudget memory,
         Feed feed,
+        Anchors anchors,
         OpenTransactions transactions,
         GrpcServer grpc,
         HttpServer http,
@@ -80,6 +82,7 @@ record Serving(
                         "Unix time at which the server's certificate expires.",
                         () -> expiry(shown.get()));
             }
+            Anchors anchors = new Anchors(config, node, environment, List.of());
             Gate gate = new Gate(config.auth(), node, Clocks.steady(), clock);
             Monitoring monitoring = new Monitoring(metrics, warnings, Version.number(), System.nanoTime());
             OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
@@ -97,8 +100,10 @@ record Serving(
                             config, node, gate, memory, feed, transactions, ledgers, traffic, monitoring, clock)
                     .server(certificates, List.of(), config.server().enableGrpc() ? grpc : null)
                     .start();
-            return new Serving(config, node, gate, memory, feed, transactions, grpc, http, metrics, warnings, shown);
-        } catch (RuntimeException | Error e) {
+            anchors.start();
+            return new Serving(
+                    config, node, gate, memory, feed, anchors, transactions, grpc, http, metrics, warnings, shown);
+        } catch (IOException | RuntimeException | Error e) {
             try (node;
                     metrics;
                     feed) {
@@ -150,6 +155,7 @@ record Serving(
     public void close() throws IOException {
         try (metrics;
                 node) {
+            anchors.close();
             feed.close();
             grpc.stop();
             http.close();

@@ -26,6 +26,7 @@ final class ConfigText {
             "auth", "Authentication and lockout.",
             "limits", "Limits on what a client can make the server store, read or wait for.",
             "logging", "What is logged, and where.",
+            "anchors", "Checkpoints that others keep protect against the operator. See docs/anchors.md.",
             "cluster", "This node and its peers.",
             "redis", "The protocol of Redis.");
 

@@ -33,6 +33,12 @@ final class Constraints {
                 && !values.get(ClusterSettings.JOIN).isEmpty()) {
             add(values, complaints, ClusterSettings.JOIN, "cannot be set together with cluster.peers");
         }
+        if (values.get(AnchorSettings.STAMP_URL).isEmpty()
+                != values.get(AnchorSettings.STAMP_CA).isEmpty()) {
+            boolean url = values.get(AnchorSettings.STAMP_CA).isEmpty();
+            Setting<?> given = url ? AnchorSettings.STAMP_URL : AnchorSettings.STAMP_CA;
+            add(values, complaints, given, "needs anchors." + (url ? "stamp_ca" : "stamp_url") + " as well");
+        }
         raftPort(values, complaints);
         memberCertificate(values, complaints);
     }

@@ -1,6 +1,7 @@
 package io.blockdb.server.config;
 
 import io.blockdb.db.Options;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param server address and HTTP
  * @param tls certificates
  * @param limits what a client can make the server store, read or wait for
+ * @param anchors where checkpoints are sent
  * @param cluster this node and its peers
  * @param auth authentication and lockout
  * @param logging what is logged, and where
@@ -27,6 +29,7 @@ public record ServerConfig(
         Server server,
         Tls tls,
         Limits limits,
+        Anchors anchors,
         Cluster cluster,
         Auth auth,
         Logging logging,
@@ -182,6 +185,32 @@ public record ServerConfig(
             int watchersPerAddress,
             int watchBacklog,
             Duration watchHeartbeat) {}
+
+    /**
+     * Where checkpoints are sent.
+     *
+     * @param interval shortest time between two checkpoints of a ledger
+     * @param bucket a locked bucket, as {@code s3://bucket/prefix}; null: none
+     * @param bucketLock how long a checkpoint stays locked there
+     * @param stampUrl a time-stamping authority; null: none
+     * @param stampCa PEM file with its root certificate; null exactly if there is no authority
+     * @param webhook a web hook; null: none
+     * @param webhookToken its bearer token; null: none
+     */
+    public record Anchors(
+            Duration interval,
+            @Nullable String bucket,
+            Duration bucketLock,
+            @Nullable URI stampUrl,
+            @Nullable Path stampCa,
+            @Nullable URI webhook,
+            @Nullable String webhookToken) {
+        /** Leaves out the token and the addresses, which may contain one. */
+        @Override
+        public String toString() {
+            return "Anchors[interval=" + interval + ", bucket=" + bucket + "]";
+        }
+    }
 
     /**
      * The PEM files with which a node proves that it belongs to the cluster.
@@ -386,7 +415,7 @@ public record ServerConfig(
                 cluster.transactionTimeout,
                 cluster.watchdogTimeout,
                 member);
-        return new ServerConfig(database, server, tls, limits, changed, auth, logging, redis);
+        return new ServerConfig(database, server, tls, limits, anchors, changed, auth, logging, redis);
     }
 
     /** The engine's options for these settings. */

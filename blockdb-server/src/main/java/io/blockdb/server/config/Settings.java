@@ -14,6 +14,7 @@ final class Settings {
                     AuthSettings.ALL,
                     LimitSettings.ALL,
                     LoggingSettings.ALL,
+                    AnchorSettings.ALL,
                     ClusterSettings.ALL,
                     RedisSettings.ALL)
             .<Setting<?>>flatMap(List::stream)
@@ -48,6 +49,7 @@ final class Settings {
                 ServerSettings.config(values),
                 ServerSettings.tls(values),
                 LimitSettings.config(values),
+                AnchorSettings.config(values),
                 ClusterSettings.config(values),
                 AuthSettings.config(values),
                 LoggingSettings.config(values),

@@ -39,6 +39,7 @@ import org.slf4j.LoggerFactory;
  *   index/       manifest and SSTables; derived from the ledger
  *   tree/        the ledger tree; derived from the ledger
  *   quarantine/  data that recovery cut off or a repair replaced
+ *   anchors/     what the anchors of a server have accepted
  *   raft/PEER    marks the directory of a member of a cluster, to which only the cluster writes
  *   PROBE        written by a server to test whether the disk accepts writes again, and deleted at once
  * </pre>
@@ -65,6 +66,7 @@ public final class DataDirectory implements Closeable {
             KEYS,
             QUARANTINE,
             TREE,
+            "anchors",
             "raft",
             "shards",
             "PROBE",

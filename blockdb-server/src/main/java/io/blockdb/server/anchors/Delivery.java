@@ -1,0 +1,140 @@
+package io.blockdb.server.anchors;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.anchors.Acceptance;
+import io.blockdb.anchors.Anchored;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.server.config.FileFailure;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings the checkpoints of one ledger to one anchor, and tries again after a failure.
+ *
+ * <p>Threading: {@link #attempt} in the anchor's thread, the rest in any.
+ */
+final class Delivery {
+    private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
+    private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Why an anchor lacks a checkpoint. */
+    record Trouble(String problem, boolean alarm) {
+        static final Trouble NONE = new Trouble("", false);
+
+        static Trouble of(Throwable failure) {
+            return new Trouble(Post.plain(FileFailure.text(failure)), failure instanceof InconsistentException);
+        }
+    }
+
+    final Anchor anchor;
+    private final AnchoredLedger ledger;
+    private final String address;
+    private final long longestPause;
+
+    private volatile Trouble trouble = Trouble.NONE;
+    private volatile boolean checked;
+    private long pause;
+    private long failedAt;
+
+    Delivery(Anchor anchor, AnchoredLedger ledger, Duration interval) {
+        this.anchor = anchor;
+        this.ledger = ledger;
+        this.address = Post.sha256(anchor.address().getBytes(UTF_8)).substring(0, 16);
+        this.longestPause = interval.toNanos();
+    }
+
+    /** The newest checkpoint that the anchor has accepted, or null. */
+    @Nullable
+    Anchored accepted() {
+        for (Anchored each : ledger.newest()) {
+            Acceptance acceptance = each.by(anchor.name());
+            if (acceptance != null && acceptance.address().equals(address)) {
+                return each;
+            }
+        }
+        return null;
+    }
+
+    /** Sends the ledger's checkpoint, unless the anchor has it or a pause is not over. */
+    void attempt() {
+        Checkpoint checkpoint = ledger.offered();
+        if (checkpoint == null) {
+            checked = false;
+            return;
+        }
+        Anchored accepted = accepted();
+        long size = accepted == null ? 0 : accepted.size();
+        if (pause > 0 && System.nanoTime() - failedAt < pause) {
+            return;
+        }
+        try {
+            Submission submission = ledger.submission(checkpoint, size);
+            if (!checked) {
+                anchor.check(submission);
+                checked = true;
+            }
+            if (size < checkpoint.treeSize()) {
+                String evidence = Base64.getEncoder().encodeToString(anchor.send(submission));
+                Acceptance acceptance = new Acceptance(anchor.kind(), anchor.name(), address, ledger.now(), evidence);
+                ledger.add(new Anchored(checkpoint, List.of(acceptance)));
+            }
+            pause = 0;
+            report(Trouble.NONE);
+        } catch (IOException | RuntimeException e) {
+            failedAt = System.nanoTime();
+            pause = Math.min(longestPause, Math.max(FIRST_PAUSE_NANOS, 2 * pause));
+            // An outage must not end an alarm.
+            if (!ledger.isClosed() && (e instanceof InconsistentException || !trouble.alarm())) {
+                report(Trouble.of(e));
+            }
+        }
+    }
+
+    private void report(Trouble now) {
+        Trouble before = trouble;
+        trouble = now;
+        if (now.alarm() && !before.alarm()) {
+            LOG.error("anchor {} knows another history of {}: {}", anchor.name(), ledger, now.problem());
+        } else if (!now.problem().isEmpty() && before.problem().isEmpty()) {
+            LOG.warn("anchor {} does not take the checkpoints of {}: {}", anchor.name(), ledger, now.problem());
+        } else if (now.problem().isEmpty() && !before.problem().isEmpty()) {
+            LOG.info("anchor {} takes the checkpoints of {} again", anchor.name(), ledger);
+        }
+    }
+
+    Trouble trouble() {
+        return trouble;
+    }
+
+    /** Takes over what the leader has found. */
+    void follow(Trouble ofLeader) {
+        trouble = ofLeader;
+    }
+
+    /** @param ofLedger what keeps all anchors from getting a checkpoint */
+    AnchorStatus status(int shard, Trouble ofLedger) {
+        Anchored accepted = accepted();
+        long blocks = accepted == null ? 0 : accepted.size();
+        Trouble own = trouble;
+        Trouble shown = own.alarm() || ofLedger.problem().isEmpty() ? own : ofLedger;
+        return new AnchorStatus(
+                shard,
+                anchor.name(),
+                anchor.kind(),
+                blocks,
+                accepted == null
+                        ? 0
+                        : Objects.requireNonNull(accepted.by(anchor.name())).time(),
+                ledger.ageSeconds(blocks),
+                shown.problem(),
+                shown.alarm());
+    }
+}

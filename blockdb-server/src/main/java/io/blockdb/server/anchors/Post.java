@@ -1,0 +1,106 @@
+package io.blockdb.server.anchors;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.ConnectException;
+import java.net.ProxySelector;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Posts to one address, with a limit for the time and for the size of the answer. It follows no redirect. Its messages
+ * name only the host, because the rest of an address may be a secret.
+ *
+ * <p>Threading: any thread.
+ */
+public final class Post {
+    private static final int ANSWER_MAX = 64 << 10;
+    private static final int PATIENCE_SECONDS = 15;
+    private static final int TEXT_MAX = 400;
+
+    private final URI address;
+    private final HttpClient client = HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .proxy(ProxySelector.getDefault())
+            .build();
+
+    /** Prepares requests to an address of HTTP or HTTPS. */
+    public Post(URI address) {
+        this.address = address;
+    }
+
+    /** Returns the answer, whatever its status is. */
+    public Answer send(Map<String, String> headers, byte[] body) throws IOException {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(address).POST(HttpRequest.BodyPublishers.ofByteArray(body));
+        headers.forEach(request::header);
+        ByteArrayOutputStream received = new ByteArrayOutputStream();
+        CompletableFuture<HttpResponse<Void>> tooLong = new CompletableFuture<>();
+        CompletableFuture<HttpResponse<Void>> exchange = client.sendAsync(
+                request.build(),
+                HttpResponse.BodyHandlers.ofByteArrayConsumer(piece -> piece.ifPresent(bytes -> {
+                    if (received.size() + bytes.length > ANSWER_MAX) {
+                        tooLong.completeExceptionally(new IOException("its answer has more than 64 KB"));
+                    } else {
+                        received.writeBytes(bytes);
+                    }
+                })));
+        try {
+            int status =
+                    tooLong.applyToEither(exchange, HttpResponse::statusCode).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            if (tooLong.isDone()) {
+                tooLong.get();
+            }
+            return new Answer(status, received.toByteArray());
+        } catch (TimeoutException e) {
+            throw new IOException(this + " has not answered within " + PATIENCE_SECONDS + " s", e);
+        } catch (ExecutionException e) {
+            Throwable cause = e.getCause();
+            String why = cause instanceof ConnectException || cause == null ? "no connection" : cause.getMessage();
+            throw new IOException("the request to " + this + " has failed: " + why, e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the server is stopping");
+        } finally {
+            exchange.cancel(true);
+        }
+    }
+
+    /**
+     * An answer.
+     *
+     * @param status its status
+     * @param body at most 64 KB
+     */
+    public record Answer(int status, byte[] body) {}
+
+    /** A text that may come from outside, as one short line. */
+    static String plain(String text) {
+        String line = text.replaceAll("\\p{C}", " ");
+        return line.length() <= TEXT_MAX ? line : line.substring(0, TEXT_MAX) + "...";
+    }
+
+    static String sha256(byte[] bytes) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
+        }
+    }
+
+    @Override
+    public String toString() {
+        return address.getHost() + (address.getPort() < 0 ? "" : ":" + address.getPort());
+    }
+}

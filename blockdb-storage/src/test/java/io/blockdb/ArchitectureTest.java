@@ -71,6 +71,7 @@ class ArchitectureTest {
             "io", List.of("net.openhft..", "com.sun.nio.file.."),
             "input", List.of("com.fasterxml.jackson.core.."),
             "tls", List.of("javax.net.ssl.."),
+            "proof", List.of("javax.security.auth.x500.."),
             "sstable", List.of("net.jpountz.."),
             "ledger", List.of("net.jpountz.."),
             "db", List.of("com.fasterxml.jackson.core.."));

@@ -39,7 +39,8 @@ class ArchitectureTest {
             Map.entry("input", List.of()),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
-            Map.entry("anchors", List.of("base", "io", "proof")),
+            Map.entry("anchors", List.of("base", "io", "proof", "bucket")),
+            Map.entry("bucket", List.of("io")),
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
             Map.entry("ledger", List.of("base", "io", "proof")),
@@ -72,6 +73,7 @@ class ArchitectureTest {
             "input", List.of("com.fasterxml.jackson.core.."),
             "tls", List.of("javax.net.ssl.."),
             "proof", List.of("javax.security.auth.x500.."),
+            "bucket", List.of("javax.xml.stream.."),
             "sstable", List.of("net.jpountz.."),
             "ledger", List.of("net.jpountz.."),
             "db", List.of("com.fasterxml.jackson.core.."));
@@ -221,10 +223,10 @@ class ArchitectureTest {
 
     @Test
     void timeAndRandomnessComeOnlyFromTheEnvironment() {
-        // Certificates are files of connections, not of a database.
+        // Certificates and credentials are files of connections, not of a database.
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls")
+                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls", "io.blockdb.bucket")
                 .should()
                 .dependOnClassesThat(DescribedPredicate.describe(
                         "are clocks or randomness",

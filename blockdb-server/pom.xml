@@ -141,6 +141,7 @@
         <excludes>
           <exclude>index.js</exclude>
           <exclude>layout.js</exclude>
+          <exclude>witnesses.js</exclude>
         </excludes>
       </resource>
     </resources>

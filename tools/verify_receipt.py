@@ -6,6 +6,7 @@ library of Python 3.8 or newer, and is short enough for an auditor to read befor
 same file as its verifier.
 
   verify_receipt.py receipt RECEIPT.json --key VKEY[,VKEY...] [--key ...] [--threshold K] [--value FILE]
+      [--witnesses POLICY] [--stamp-ca ROOTS.pem]
   verify_receipt.py consistency OLD.note PROOF.json [--checkpoint NEW.note] --key VKEY[,VKEY...] [--key ...]
       [--threshold K]
 
@@ -13,6 +14,8 @@ RECEIPT.json may also be the bundle of a transaction. The keys may belong to sev
 each. Each --key is one signer: its keys, including retired ones, separated by commas or line feeds, or a file with
 them. With a threshold above 1, a single --key lists all signers: one in each line, or in each paragraph if it has empty
 lines. FILE '-' reads standard input.
+POLICY is a C2SP tlog-policy, or lists the keys of witnesses that must all have cosigned. --stamp-ca demands a time
+stamp, and runs the program openssl to check it.
 PROOF.json is {"old_size": m, "new_size": n, "proof": ["base64", ...], "checkpoint": "the newer note"}; the last field
 is optional. Exit status: 0 valid, 1 not valid, 2 wrong usage, 3 a file cannot be read, so nothing was checked.
 
@@ -26,6 +29,7 @@ from __future__ import annotations
 import argparse
 import base64
 import binascii
+import calendar
 import contextlib
 import datetime
 import hashlib
@@ -33,7 +37,9 @@ import io
 import json
 import os
 import re
+import subprocess
 import sys
+import tempfile
 from typing import Any, Callable, Iterator, NoReturn, Tuple, TypeVar
 
 NUMBER_MAX = 2**53 - 1
@@ -173,15 +179,18 @@ def check_text(text: str, what: str) -> None:
 # ---- Keys and checkpoints
 
 
-class VerifierKey:
-    def __init__(self, text: str) -> None:
-        match = re.fullmatch(r"([!-*,-~]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)", text)
+class NoteKey:
+    """An Ed25519 key with any name. Its type is 1 for a log, and 4 for a witness."""
+
+    def __init__(self, text: str, kind: int) -> None:
+        match = re.fullmatch(r"([^\s+]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)", text)
         self.name, self.key_id, encoded = present(
             match, "a verifier key does not have the form name+key_id+base64"
         ).groups()
-        check_origin(self.name)
         typed = canonical_base64(encoded, "verifier key")
-        require(len(typed) == 33 and typed[0] == 1, "a verifier key is not an Ed25519 key of 32 bytes")
+        require(
+            len(typed) == 33 and typed[0] == kind, f"a verifier key is not an Ed25519 key of 32 bytes and type {kind}"
+        )
         require(
             hashlib.sha256(self.name.encode() + b"\n" + typed).hexdigest()[:8] == self.key_id,
             "the key_id of a verifier key does not match the key",
@@ -189,6 +198,12 @@ class VerifierKey:
         self.public_key = typed[1:]
         point = present(point_decode(self.public_key), "a public key is not a point of the curve")
         require(not has_small_order(point), "a public key has small order")
+
+
+class VerifierKey(NoteKey):
+    def __init__(self, text: str) -> None:
+        super().__init__(text, 1)
+        check_origin(self.name)
 
 
 def check_origin(text: str) -> None:
@@ -271,6 +286,9 @@ class Checkpoint:
         require(len(raw) >= 5, "a signature line has fewer than 5 bytes")
         return name, raw[:4].hex(), raw[4:]
 
+    def lines_of(self, name: str, key_id: str) -> list[bytes]:
+        return [line[2] for line in self.signatures if line[:2] == (name, key_id)]
+
     def verify(self, signers: Signers) -> None:
         require(
             self.origin == signers.name, f"the checkpoint belongs to ledger {self.origin}, the keys to {signers.name}"
@@ -288,6 +306,130 @@ class Checkpoint:
                         counts = True
             signed += counts
         require(signed >= signers.threshold, f"{signed} signers have signed, {signers.threshold} are needed")
+
+
+# ---- Witnesses and time stamps. They count in addition to the ledger's own signatures.
+
+SECONDS_MAX = 253402300799  # the end of the year 9999
+
+
+class Policy:
+    """A C2SP tlog-policy, or a plain list of the keys of witnesses that must all have cosigned."""
+
+    def __init__(self, text: str, holds: SignatureCheck = signature_holds) -> None:
+        self.holds = holds
+        self.logs: list[NoteKey] = []
+        self.witnesses: dict[str, NoteKey] = {}
+        self.groups: dict[str, tuple[int, list[str]]] = {}
+        self.quorum: tuple[int, list[str]] | None = None
+        lines = [
+            re.findall(r"[^ \t]+", re.sub(r"(^|[ \t])#.*", "", line))
+            for line in re.split(r"\r\n|\r|\n", text.lstrip("\ufeff"))
+        ]
+        plain = all("+" in word for words in lines for word in words)
+        for index, words in enumerate(lines, 1):
+            try:
+                for line in [["witness", key, key] for key in words] if plain else filter(None, [words]):
+                    self.add(line[0], line[1:])
+            except Refused as refused:
+                raise Unreadable(f"line {index} of the witness policy: {refused}") from None
+        if plain and self.witnesses:
+            self.quorum = len(self.witnesses), list(self.witnesses)
+        if not self.quorum:
+            raise Unreadable("the witness policy has no line 'quorum NAME', and is no list of keys")
+
+    def add(self, kind: str, words: list[str]) -> None:
+        known = {*self.witnesses, *self.groups}
+        if kind in ("witness", "group") and words:
+            require(words[0] != "none" and words[0] not in known, f"the name '{words[0]}' is taken")
+        if kind == "log" and len(words) in (1, 2):
+            self.logs.append(NoteKey(words[0], 1))
+        elif kind == "witness" and len(words) in (2, 3):
+            key = NoteKey(words[1], 4)
+            require(all(key.public_key != each.public_key for each in self.witnesses.values()), "a key is listed twice")
+            self.witnesses[words[0]] = key
+        elif kind == "group" and len(words) >= 3:
+            name, threshold, *members = words
+            every = [member for _, others in self.groups.values() for member in others] + members
+            require(known.issuperset(members), "no earlier line defines one of the members")
+            require(len(set(every)) == len(every), "a member is listed twice")
+            given = int(threshold) if re.fullmatch(r"[0-9]{1,6}", threshold) else 0
+            needed = {"any": 1, "all": len(members)}.get(threshold, given)
+            require(1 <= needed <= len(members), f"expected any, all or a number from 1 to {len(members)}")
+            self.groups[name] = needed, members
+        elif kind == "quorum" and len(words) == 1 and not self.quorum:
+            require(words[0] == "none" or words[0] in known, f"no earlier line defines '{words[0]}'")
+            self.quorum = int(words[0] != "none"), words
+        else:
+            raise Refused("expected log, witness, group or one quorum, with their arguments")
+
+    def verify(self, checkpoint: Checkpoint) -> list[tuple[str, int]]:
+        """Returns the witnesses that have cosigned, each with its Unix time."""
+        text, logged = checkpoint.text.encode(), not self.logs
+        for key in self.logs:
+            for line in checkpoint.lines_of(key.name, key.key_id) if key.name == checkpoint.origin else []:
+                require(self.holds(key.public_key, text, line), f"the signature of key {key.key_id} is invalid")
+                logged = True
+        require(logged, "no log of the policy has signed the checkpoint")
+        found: dict[str, tuple[str, int]] = {}
+        for name, key in self.witnesses.items():
+            for line in checkpoint.lines_of(key.name, key.key_id):
+                seconds = int.from_bytes(line[:8], "big")
+                message = b"cosignature/v1\ntime %d\n" % seconds + text
+                require(
+                    seconds <= SECONDS_MAX and self.holds(key.public_key, message, line[8:]),
+                    f"the cosignature of {key.name} is invalid",
+                )
+                found.setdefault(name, (key.name, seconds))
+        met = set(found)
+        for name, (needed, members) in self.groups.items():
+            if len(met.intersection(members)) >= needed:
+                met.add(name)
+        needed, members = present(self.quorum, "the witness policy has no quorum")
+        missing = ", ".join(key.name for name, key in self.witnesses.items() if name not in met)
+        require(
+            len(met.intersection(members)) >= needed,
+            f"too few witnesses have cosigned the checkpoint; missing: {missing}",
+        )
+        return list(found.values())
+
+
+def openssl_ts(*arguments: str) -> str:
+    try:
+        done = subprocess.run(["openssl", "ts", *arguments], capture_output=True, timeout=60, check=False)
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise Unreadable(f"a time stamp needs the program openssl: {error}") from None
+    reason = done.stderr.decode(errors="replace").strip().rpartition("\n")[2]
+    require(done.returncode == 0, f"the time stamp is not valid: {reason}")
+    return done.stdout.decode(errors="replace")
+
+
+def verify_stamp(checkpoint: Checkpoint, roots: str) -> int:
+    """Has openssl check the time stamp, with the certificates as they were at its time. Returns that Unix time."""
+    if b"CERTIFICATE-----" not in read(os.path.abspath(roots)):
+        raise Unreadable(f"{roots} has no certificate in PEM")
+    responses = checkpoint.lines_of("rfc3161", "00000000")
+    require(responses, "the checkpoint has no time stamp")
+    with tempfile.TemporaryDirectory() as directory:
+        path = os.path.join(directory, "stamp.tsr")
+        with open(path, "wb") as file:
+            file.write(responses[0])
+        # -token_out leaves out the status, whose text is not signed.
+        shown = openssl_ts("-reply", "-in", path, "-token_out", "-text")
+        time = re.search(r"^Time stamp: (\w{3}) +(\d+) (\d+):(\d+):(\d+)\S* (\d{4}) GMT$", shown, re.MULTILINE)
+        month, day, hour, minute, second, year = present(time, "the time stamp has no time").groups()
+        number_of_month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month) // 3 + 1
+        seconds = calendar.timegm((int(year), number_of_month, int(day), int(hour), int(minute), int(second)))
+        digest = hashlib.sha256(checkpoint.text.encode()).hexdigest()
+        openssl_ts("-verify", "-in", path, "-digest", digest, "-CAfile", roots, "-attime", str(seconds))
+    return seconds
+
+
+def endorsements(checkpoint: Checkpoint, policy: Policy | None, roots: str | None) -> list[str]:
+    """Checks what is demanded, and describes it."""
+    cosigned = policy.verify(checkpoint) if policy else []
+    lines = [f"  witness:    {printable(name)}, at {moment(seconds * 10**6)}" for name, seconds in cosigned]
+    return lines if roots is None else [*lines, f"  stamp:      {moment(verify_stamp(checkpoint, roots) * 10**6)}"]
 
 
 # ---- Merkle trees (RFC 9162, 2.1.1, 2.1.3.2 and 2.1.4.2)
@@ -649,8 +791,13 @@ def verify_bundle(text: str, keyring: Keyring) -> list[Part]:
 
 # What a code page or a typist leaves of the em dash that begins a signature line. The dash is not signed.
 DASH = r"(?:(?:[-?]|[^ -~\n]){1,9} |[^ -~\n]{1,9})"
-# A signature line of a ledger, in a note or in a JSON string. Wrapping may have taken its spaces.
-SIGNATURE = re.compile(r"(\n|(?<!\\)\\n)" + DASH + r" *([!-~]{1,999}?/[0-9a-f]{32})[ \xa0]*([A-Za-z0-9+/]{91}=)")
+# The name in the line of a ledger, of a time stamp or of a witness. What follows it shows where it ends.
+NAME = (
+    r"([!-~]{1,999}?/[0-9a-f]{32}(?=[ \xa0]*[A-Za-z0-9+/]{91}=)|rfc3161(?=[ \xa0]*AAAAA)"
+    r"|[!-\[\]-~]{1,200}?(?=[ \xa0]*[A-Za-z0-9+/]{102}==))"
+)
+# The start of a signature line, in a note or in a JSON string. Wrapping may have taken its spaces.
+SIGNATURE = re.compile(r"(\n|(?<!\\)\\n)" + DASH + " *" + NAME + r"[ \xa0]*")
 
 
 def saved_text(raw: bytes) -> str:
@@ -666,7 +813,7 @@ def bare_lines(text: str) -> list[str]:
 
 
 def with_signature_lines(text: str) -> str:
-    return SIGNATURE.sub("\\1\u2014 \\2 \\3", text)
+    return SIGNATURE.sub("\\1\u2014 \\2 ", text)
 
 
 def saved_note(text: str) -> str:
@@ -771,14 +918,17 @@ def show_entry(entry: Entry) -> str:
     return f"{'deletion' if entry.kind == 2 else 'put'} of key {show(entry.key)} in table '{printable(entry.table)}'"
 
 
-def print_bundle(parts: list[Part]) -> None:
+def print_bundle(parts: list[Part], policy: Policy | None, roots: str | None) -> None:
+    confirmed = [endorsements(part.checkpoint, policy, roots) for part in parts]
     print(f"the receipt is valid: all of transaction {show(parts[0].outcome.key)} has happened")
-    for part in parts:
+    for part, lines in zip(parts, confirmed):
         for sequence, entry in enumerate(part.entries, part.first):
             print(
                 f"  ledger {part.header.ledger_id}, entry {sequence}: {show_entry(entry)}, "
                 f"value digest {entry.value_digest.hex()}"
             )
+        for line in lines:
+            print(line)
 
 
 def main() -> int:
@@ -787,6 +937,8 @@ def main() -> int:
     receipt = commands.add_parser("receipt", help="check a receipt")
     receipt.add_argument("receipt")
     receipt.add_argument("--value", help="a file with the value, if the receipt withholds it")
+    receipt.add_argument("--witnesses", metavar="POLICY", help="a file that says which witnesses must have cosigned")
+    receipt.add_argument("--stamp-ca", metavar="ROOTS.pem", help="the authorities of which one must have stamped it")
     consistency = commands.add_parser("consistency", help="check that one checkpoint continues another")
     consistency.add_argument("old")
     consistency.add_argument("proof")
@@ -809,6 +961,11 @@ def main() -> int:
             keyring = Keyring(signers_in(arguments.key, arguments.threshold), arguments.threshold)
         except Refused as refused:
             parser.error(f"--key, --threshold: {refused}")
+        try:
+            demanded = getattr(arguments, "witnesses", None)
+            policy = None if demanded is None else Policy(read_text(demanded))
+        except Refused as refused:
+            parser.error(f"--witnesses: {printable(refused)}")
         text = (
             saved_json(read_text(arguments.receipt))
             if arguments.command == "receipt"
@@ -818,10 +975,11 @@ def main() -> int:
         if "bundle" in fields:
             if arguments.value:
                 parser.error("--value is for the receipt of one entry, not for a bundle")
-            print_bundle(verify_bundle(text, keyring))
+            print_bundle(verify_bundle(text, keyring), policy, arguments.stamp_ca)
         elif arguments.command == "receipt":
             value = read(arguments.value) if arguments.value else None
             entry, header, value, checkpoint = verify_receipt(text, keyring.of(fields.get("checkpoint")), value)
+            confirmed = endorsements(checkpoint, policy, arguments.stamp_ca)
             print(f"the receipt is valid: {show_entry(entry)}")
             print(f"  author:     {printable(entry.author or '(none)')}")
             print(f"  time:       {moment(header.timestamp)}, by the writer's clock")
@@ -829,6 +987,8 @@ def main() -> int:
             if entry.kind == 1:
                 print(f"  value:      {show_value(value)}")
             print(f"  ledger:     {checkpoint.origin}, block {header.height} of {checkpoint.tree_size}")
+            for line in confirmed:
+                print(line)
         else:
             old, new = verify_consistency(
                 text,

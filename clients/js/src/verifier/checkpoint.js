@@ -28,12 +28,24 @@ const SMALL_ORDER = [
  * @returns {Promise<Key>}
  */
 export async function parseKey(text) {
-  const parts = /^([!-*,-~]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)$/.exec(text);
+  const key = await parseNoteKey(text, 1);
+  mustBeOrigin(key.name, "the name of a verifier key");
+  return key;
+}
+
+/**
+ * An Ed25519 key with any name.
+ *
+ * @param {string} text
+ * @param {number} type 1 for a log, 4 for a witness
+ * @returns {Promise<Key>}
+ */
+export async function parseNoteKey(text, type) {
+  const parts = /^([^\s+]+)\+([0-9a-f]{8})\+([A-Za-z0-9+/=]+)$/.exec(text);
   must(parts, `this is not a verifier key, which has the form name+key_id+base64: ${text.slice(0, 100)}`);
   const [, name, id, encoded] = parts;
-  mustBeOrigin(name, "the name of a verifier key");
   const typed = base64(encoded, "a verifier key");
-  must(typed.length === 33 && typed[0] === 1, "a verifier key is not an Ed25519 key of 32 bytes");
+  must(typed.length === 33 && typed[0] === type, `a verifier key is not an Ed25519 key of 32 bytes and type ${type}`);
   const digest = await sha256(new TextEncoder().encode(name + "\n"), typed);
   must(hex(digest).startsWith(id), "a verifier key was changed: its id does not match");
   const y = BigInt("0x" + hex(typed.slice(1).reverse())) & (2n ** 255n - 1n);
@@ -68,7 +80,7 @@ export async function parseSigners(lists) {
  * @param {string} text
  * @param {Uint8Array} signature
  */
-async function isSigned(key, text, signature) {
+export async function isSigned(key, text, signature) {
   try {
     const imported = await crypto.subtle.importKey("raw", key.bytes.slice(), { name: "Ed25519" }, false, ["verify"]);
     return await crypto.subtle.verify({ name: "Ed25519" }, imported, signature.slice(), new TextEncoder().encode(text));

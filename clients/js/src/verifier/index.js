@@ -8,3 +8,4 @@ export { checkReceipt, parseEntry } from "./receipt.js";
 export { Refused, Unreadable } from "./refused.js";
 export { keysIn, savedJson, savedText } from "./saved.js";
 export { growsInto } from "./tree.js";
+export { checkWitnesses, parsePolicy, uncheckedStamp } from "./witnesses.js";

@@ -5,12 +5,20 @@ import { base64 } from "./bytes.js";
 import { parseEntry } from "./receipt.js";
 import { Refused } from "./refused.js";
 
-/**
- * A signature line in a JSON string. A code page may have changed its dash, which is not signed. Wrapping may have taken its
- * spaces.
- */
-const SIGNATURE =
-  /((?<!\\)\\n)(?:(?:[-?]|[^ -~]){1,9} |[^ -~]{1,9}) *([!-~]{1,999}?\/[0-9a-f]{32})[ \u00a0]*([A-Za-z0-9+/]{91}=)/g;
+/** The name in the line of a ledger, of a time stamp or of a witness. What follows it shows where it ends. */
+const SIGNER_NAME = [
+  /[!-~]{1,999}?\/[0-9a-f]{32}(?=[ \u00a0]*[A-Za-z0-9+/]{91}=)/,
+  /rfc3161(?=[ \u00a0]*AAAAA)/,
+  /[!-[\]-~]{1,200}?(?=[ \u00a0]*[A-Za-z0-9+/]{102}==)/,
+]
+  .map((form) => form.source)
+  .join("|");
+
+/** The start of a line in a JSON string, and its dash. A code page may have changed the dash, which is not signed. */
+const SIGNATURE_DASH = /((?<!\\)\\n)(?:(?:[-?]|[^ -~]){1,9} |[^ -~]{1,9})/.source;
+
+/** The start of a signature line. Wrapping may have taken its spaces. */
+const SIGNATURE = new RegExp(`${SIGNATURE_DASH} *(${SIGNER_NAME})[ \u00a0]*`, "g");
 
 /**
  * The text of a file. A proof begins with ASCII, so UTF-16 needs no mark. Bytes of a code page become U+FFFD.
@@ -44,7 +52,7 @@ function bareLines(text) {
  */
 export function savedJson(text) {
   const joined = bareLines(text).join("");
-  const json = joined.replace(SIGNATURE, "$1\u2014 $2 $3");
+  const json = joined.replace(SIGNATURE, "$1\u2014 $2 ");
   return json !== joined || /"table" *: *"[^"\r\n]{0,999}[\r\n]/.test(text) ? withTableOfEntry(json) : json;
 }
 

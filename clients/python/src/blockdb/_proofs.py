@@ -89,10 +89,33 @@ def proved_entry(receipt: str, keyring: verifier.Keyring) -> Entry:
     return to_entry(entry, header, fields["sequence"], value, receipt)
 
 
-def verify_receipt(receipt: str | bytes, keys: Keys, *, threshold: int = 1) -> Entry:
+def read_policy(witnesses: str | os.PathLike[str]) -> verifier.Policy:
+    text = witnesses if isinstance(witnesses, str) else verifier.saved_text(Path(witnesses).read_bytes())
+    try:
+        return verifier.Policy(text, signature_holds)
+    except verifier.Refused as refused:
+        raise ValueError(str(refused)) from None
+
+
+def verify_receipt(
+    receipt: str | bytes,
+    keys: Keys,
+    *,
+    threshold: int = 1,
+    witnesses: str | os.PathLike[str] | None = None,
+    stamp_ca: os.PathLike[str] | None = None,
+) -> Entry:
     """Checks a saved receipt without a server, and returns the entry that it proves.
 
     Compare the table and the key with those that you expect. This function remembers no checkpoint.
+
+    `witnesses` demands cosignatures. It is a tlog-policy or a list of keys, as a text or as the `Path` of a file.
+    `stamp_ca` demands a time stamp under a root certificate of that PEM file. The program `openssl` checks it.
     """
-    text = receipt if isinstance(receipt, str) else verifier.saved_text(receipt)
-    return proved_entry(verifier.saved_json(text), keyring_of(read_signers(keys), threshold))
+    policy = None if witnesses is None else read_policy(witnesses)
+    text = verifier.saved_json(receipt if isinstance(receipt, str) else verifier.saved_text(receipt))
+    entry = proved_entry(text, keyring_of(read_signers(keys), threshold))
+    with proving("the receipt", text):
+        checkpoint = verifier.Checkpoint(verifier.parse_json(text)["checkpoint"])
+        verifier.endorsements(checkpoint, policy, None if stamp_ca is None else os.fspath(stamp_ca))
+    return entry

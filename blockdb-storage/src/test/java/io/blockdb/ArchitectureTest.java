@@ -44,6 +44,7 @@ class ArchitectureTest {
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
             Map.entry("ledger", List.of("base", "io", "proof")),
+            Map.entry("witness", List.of("base", "io", "proof")),
             Map.entry("manifest", List.of("base", "io")),
             Map.entry("compaction", List.of("base", "io", "sstable", "manifest")),
             Map.entry("service", List.of("base", "proof", "access", "locks", "ledger", "db")),

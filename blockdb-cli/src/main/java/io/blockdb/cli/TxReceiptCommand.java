@@ -4,9 +4,11 @@ import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.RemoteSource;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Text;
+import io.blockdb.cli.proofs.WantedOptions;
 import io.blockdb.proof.Bundle;
 import java.io.IOException;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,10 +34,14 @@ final class TxReceiptCommand extends BaseCommand {
     @Option(names = "--cosigned", description = "Have a majority of the members of each ledger sign.")
     private boolean cosigned;
 
+    @Mixin
+    private WantedOptions endorsed;
+
     @Override
     public Integer call() throws IOException {
         Bundle bundle = RemoteSource.required(root(), "tx receipt")
                 .ledger(null, cosigned)
+                .wanting(endorsed.wanted())
                 .bundle(id);
         if (bundle == null) {
             messages()

@@ -46,6 +46,7 @@ class ArchitectureTest {
                 "io.blockdb.tls",
                 "io.blockdb.input",
                 "io.blockdb.access",
+                "io.blockdb.anchors",
                 "io.blockdb.proof",
                 "io.blockdb.base",
                 "io.blockdb.client",

@@ -12,6 +12,7 @@ import io.blockdb.db.Hits;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.Demands;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProvedEntry;
@@ -469,7 +470,23 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws LedgerConflictException if one of its checkpoints does not continue the remembered one
      */
     public ProvedBundle bundle(String transaction) {
-        return trusted().bundle(transaction);
+        return bundle(transaction, Demands.NONE);
+    }
+
+    /** Like {@link #bundle(String)}, with cosignatures or a time stamp in each part. Fails as {@link #endorsed} does. */
+    public ProvedBundle bundle(String transaction, Demands demands) {
+        return trusted().bundle(transaction, demands);
+    }
+
+    /**
+     * Returns a receipt of the same entry that carries cosignatures or a time stamp, after checking it.
+     *
+     * @throws RefusedException with status 409 until the server's anchors have confirmed the entry
+     * @throws UnprovedException if the new receipt is invalid, or does not meet the demands
+     * @throws LedgerConflictException if its checkpoint and the remembered one are not of one history
+     */
+    public ProvedReceipt endorsed(ProvedReceipt receipt, Demands demands) {
+        return trusted().endorsed(receipt, demands);
     }
 
     /**

@@ -8,11 +8,13 @@ import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.Demands;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.Wanted;
 import io.blockdb.service.ErrorCode;
 import java.util.Arrays;
 import java.util.List;
@@ -207,6 +209,35 @@ final class TrustedDatabase {
         }
     }
 
+    /** The same entry under a checkpoint that meets the demands. That may be older than the remembered one. */
+    ProvedReceipt endorsed(ProvedReceipt plain, Demands demands) {
+        LedgerId id = plain.entry().checkpoint().origin().ledgerId();
+        Receipt asked = plain.receipt();
+        Receipt receipt = server.sender()
+                .call(server.of(id)
+                        .wanting(wanted(demands))
+                        .receipt(plain.entry().table(), asked.key(), asked.sequence()));
+        if (receipt.sequence() != asked.sequence()) {
+            throw new UnprovedException(
+                    "the receipt is for a different entry than the one requested", receipt.toJson(), null);
+        }
+        ProvedReceipt proved = ledger(id, server).check(receipt, null);
+        require(demands, proved.entry().checkpoint(), receipt::toJson);
+        return proved;
+    }
+
+    private static Wanted wanted(Demands demands) {
+        return new Wanted(demands.witnessed(), demands.stamped());
+    }
+
+    private static void require(Demands demands, Checkpoint checkpoint, Supplier<String> evidence) {
+        try {
+            demands.verify(checkpoint);
+        } catch (ProofException e) {
+            throw new UnprovedException("the proof does not meet the demands: " + e.getMessage(), evidence.get(), e);
+        }
+    }
+
     private void checkShard(LedgerId found, TableName table, byte[] key, Supplier<String> evidence) {
         LedgerId expected = ledgers().of(table, key);
         if (!table.isSystem() && !expected.equals(found)) {
@@ -218,10 +249,10 @@ final class TrustedDatabase {
         }
     }
 
-    ProvedBundle bundle(String transaction) {
+    ProvedBundle bundle(String transaction, Demands demands) {
         Keyring keys = ledgers().keys();
-        ProvedBundle proved = cosignedIfNeeded(
-                from -> verified(server.sender().call(from.of(null).bundle(transaction)), keys));
+        ProvedBundle proved = cosignedIfNeeded(from -> verified(
+                server.sender().call(from.of(null).wanting(wanted(demands)).bundle(transaction)), keys));
         Bundle bundle = proved.bundle();
         if (!proved.transaction().id().equals(transaction)) {
             throw new UnprovedException(
@@ -229,6 +260,7 @@ final class TrustedDatabase {
         }
         for (ProvedTransaction.Part part : proved.transaction().parts()) {
             part.entries().forEach(entry -> checkShard(part.ledger(), entry.table(), entry.key(), bundle::toJson));
+            require(demands, part.outcome().checkpoint(), bundle::toJson);
             // A commit is final, so an older checkpoint of the same history will do.
             ledger(part.ledger(), server).trust(part.outcome().checkpoint(), null);
         }

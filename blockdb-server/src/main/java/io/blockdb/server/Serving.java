@@ -5,6 +5,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
 import io.blockdb.io.Environment;
 import io.blockdb.server.anchors.Anchors;
+import io.blockdb.server.anchors.Witnesses;
 import io.blockdb.server.config.Exposure;
 import io.blockdb.server.config.FileHandles;
 import io.blockdb.server.config.ServerConfig;
@@ -46,6 +47,7 @@ record Serving(
         MemoryBudget memory,
         Feed feed,
         Anchors anchors,
+        Witnesses witnesses,
         OpenTransactions transactions,
         GrpcServer grpc,
         HttpServer http,
@@ -55,6 +57,19 @@ record Serving(
         implements AutoCloseable {
     /** Listens for HTTP, and returns while the database is still being opened. */
     static Serving start(ServerConfig config, @Nullable Certificates certificates, Environment environment)
+            throws IOException {
+        Witnesses witnesses = new Witnesses(config.witnessing(), environment);
+        try {
+            return start(config, certificates, environment, witnesses);
+        } catch (IOException | RuntimeException | Error e) {
+            try (witnesses) {
+                throw e;
+            }
+        }
+    }
+
+    private static Serving start(
+            ServerConfig config, @Nullable Certificates certificates, Environment environment, Witnesses witnesses)
             throws IOException {
         InstantSource clock = Clocks.calendar();
         Warnings warnings = new Warnings();
@@ -82,12 +97,12 @@ record Serving(
                         "Unix time at which the server's certificate expires.",
                         () -> expiry(shown.get()));
             }
-            Anchors anchors = new Anchors(config, node, environment, List.of());
+            Anchors anchors = new Anchors(config, node, environment, witnesses.anchors());
             Gate gate = new Gate(config.auth(), node, Clocks.steady(), clock);
             Monitoring monitoring = new Monitoring(metrics, warnings, Version.number(), System.nanoTime());
             OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
             Ledgers ledgers =
-                    Ledgers.of(node, clock, warnings, config.database().backupDir());
+                    Ledgers.of(node, anchors, clock, warnings, config.database().backupDir());
             Traffic traffic = Traffic.of(config, metrics);
             GrpcServer grpc = new GrpcServer(
                     config,
@@ -97,12 +112,34 @@ record Serving(
                     memory,
                     new Services(config, node, feed, transactions, ledgers.proofs(), traffic.limits()));
             HttpServer http = new Api(
-                            config, node, gate, memory, feed, transactions, ledgers, traffic, monitoring, clock)
+                            config,
+                            node,
+                            gate,
+                            memory,
+                            feed,
+                            transactions,
+                            ledgers,
+                            witnesses,
+                            traffic,
+                            monitoring,
+                            clock)
                     .server(certificates, List.of(), config.server().enableGrpc() ? grpc : null)
                     .start();
             anchors.start();
             return new Serving(
-                    config, node, gate, memory, feed, anchors, transactions, grpc, http, metrics, warnings, shown);
+                    config,
+                    node,
+                    gate,
+                    memory,
+                    feed,
+                    anchors,
+                    witnesses,
+                    transactions,
+                    grpc,
+                    http,
+                    metrics,
+                    warnings,
+                    shown);
         } catch (IOException | RuntimeException | Error e) {
             try (node;
                     metrics;
@@ -154,6 +191,7 @@ record Serving(
     @Override
     public void close() throws IOException {
         try (metrics;
+                witnesses;
                 node) {
             anchors.close();
             feed.close();

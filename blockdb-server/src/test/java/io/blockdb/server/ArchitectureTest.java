@@ -95,6 +95,7 @@ class ArchitectureTest {
             "io.blockdb.proof",
             "io.blockdb.service",
             "io.blockdb.tls",
+            "io.blockdb.witness",
             "io.blockdb.db");
 
     @Test

@@ -13,6 +13,7 @@ import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -235,6 +236,11 @@ public final class Engine {
      */
     public Hash rootAt(long blocks) throws IOException {
         return state.ledger().tree().rootAt(blocks);
+    }
+
+    /** The roots of {@code count} full subtrees of the ledger tree with {@code 2^height} blocks each, after {@code first} such. */
+    public List<Hash> subtrees(int height, long first, int count) throws IOException {
+        return state.ledger().tree().subtrees(height, first, count);
     }
 
     /**

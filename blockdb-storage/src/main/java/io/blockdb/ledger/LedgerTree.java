@@ -11,6 +11,7 @@ import io.blockdb.proof.MerkleTree;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -482,6 +484,36 @@ public final class LedgerTree implements Closeable {
             throw damaged(to, from - 1, to - 1);
         }
         return proof.path();
+    }
+
+    /**
+     * The roots of adjacent full subtrees of {@code 2^height} blocks each, verified.
+     *
+     * @param first how many such subtrees come before them
+     * @throws IllegalArgumentException if the ledger has fewer blocks
+     * @throws CorruptionException if the tree's files are damaged
+     * @throws IOException if the tree is unavailable ({@link #failure})
+     */
+    public List<Hash> subtrees(int height, long first, int count) throws IOException {
+        long size = (first + count) << height;
+        Hash root = rootAt(size);
+        List<Hash> before = new ArrayList<>();
+        for (int bit = Long.SIZE - 2; bit >= 0; bit--) {
+            if ((first >> bit & 1) == 1) {
+                before.addAll(nodes.row(height + bit, (first >> bit) - 1, 1));
+            }
+        }
+        List<Hash> row = nodes.row(height, first, count);
+        MerkleTree above = new MerkleTree(first, before);
+        row.forEach(above::append);
+        if (!above.root().equals(root)) {
+            throw damaged(
+                    size,
+                    LongStream.range(first, first + count)
+                            .map(index -> index << height)
+                            .toArray());
+        }
+        return row;
     }
 
     /** Finds the damage in the files, schedules a rebuild, and returns an exception with the location. */

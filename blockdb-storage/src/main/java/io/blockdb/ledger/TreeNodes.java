@@ -165,6 +165,16 @@ final class TreeNodes implements Closeable {
         return node(0, index);
     }
 
+    /** The roots of {@code count} adjacent full subtrees of a height, which must exist. */
+    List<Hash> row(int height, long first, int count) throws IOException {
+        growTo((first + count) << height);
+        List<Hash> row = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            row.add(node(height, first + i));
+        }
+        return row;
+    }
+
     /** Path of a leaf in the tree of the first {@code size} leaves (RFC 9162, 2.1.3.1). */
     List<Hash> inclusionPath(long index, long size) throws IOException {
         growTo(size);

@@ -34,6 +34,11 @@ public record Bundle(List<Part> parts) {
             path = List.copyOf(path);
         }
 
+        /** The same part with the receipt of its outcome under another checkpoint. */
+        public Part withOutcome(Receipt other) {
+            return new Part(other, previous, entries, path);
+        }
+
         /**
          * Builds a part.
          *

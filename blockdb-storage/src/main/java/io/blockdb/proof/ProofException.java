@@ -29,7 +29,11 @@ public final class ProofException extends Exception {
         /** Between two checkpoints: that the older tree is the beginning of the newer one. */
         CONSISTENCY("consistency"),
         /** In a bundle: that its parts and entries are those of one committed transaction, and all of them. */
-        TRANSACTION("transaction");
+        TRANSACTION("transaction"),
+        /** If the verifier demands it: that enough witnesses have cosigned the checkpoint. */
+        WITNESSES("witnesses"),
+        /** If the verifier demands it: that a trusted authority has stamped the checkpoint. */
+        STAMP("stamp");
 
         private final String label;
 

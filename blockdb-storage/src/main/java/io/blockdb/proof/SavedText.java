@@ -21,9 +21,13 @@ public final class SavedText {
     /** What a code page or a typist leaves of the em dash that begins a signature line. The dash is not signed. */
     private static final String DASH = "(?:(?:[-?]|[^ -~\\n]){1,9} |[^ -~\\n]{1,9})";
 
-    /** A harmed signature line of a ledger, in a note or in a JSON string. Wrapping may have taken its spaces. */
-    private static final Pattern SIGNATURE = Pattern.compile("(\\n|(?<!\\\\)\\\\n)(?!\u2014 [!-~]+ [!-~])" + DASH
-            + " *([!-~]{1,999}?/[0-9a-f]{32})\\h*([A-Za-z0-9+/]{91}=)");
+    /** The name in the line of a ledger, of a time stamp or of a witness. What follows it shows where it ends. */
+    private static final String NAME = "([!-~]{1,999}?/[0-9a-f]{32}(?=\\h*[A-Za-z0-9+/]{91}=)|rfc3161(?=\\h*AAAAA)"
+            + "|[!-\\[\\]-~]{1,200}?(?=\\h*[A-Za-z0-9+/]{102}==))";
+
+    /** The start of a harmed signature line, in a note or in a JSON string. Wrapping may have taken its spaces. */
+    private static final Pattern SIGNATURE =
+            Pattern.compile("(\\n|(?<!\\\\)\\\\n)(?!\u2014 [!-~]+ [!-~])" + DASH + " *" + NAME + "\\h*");
 
     private static final Pattern SIGNATURE_START = Pattern.compile(DASH);
     private static final Pattern TABLE = Pattern.compile("\"table\" *: *\"([^\"\\\\]{1,999})\"");
@@ -68,7 +72,7 @@ public final class SavedText {
     }
 
     private static String withSignatureLines(String text) {
-        return SIGNATURE.matcher(text).replaceAll("$1\u2014 $2 $3");
+        return SIGNATURE.matcher(text).replaceAll("$1\u2014 $2 ");
     }
 
     /**

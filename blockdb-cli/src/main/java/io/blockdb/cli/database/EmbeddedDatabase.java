@@ -1,5 +1,7 @@
 package io.blockdb.cli.database;
 
+import io.blockdb.anchors.AnchorFiles;
+import io.blockdb.anchors.EndorsedNotes;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.frame.RootCommand;
 import io.blockdb.db.BackupOptions;
@@ -16,13 +18,18 @@ import io.blockdb.db.Stats;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.Wanted;
+import io.blockdb.service.ErrorCode;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreException;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,6 +160,32 @@ public final class EmbeddedDatabase implements Database, Replica {
     @Override
     public @Nullable Receipt coveredReceipt(EntryKey entry) throws IOException {
         return covers(db.newestCheckpoint(), entry.sequence()) ? db.receipt(entry.sequence()) : null;
+    }
+
+    /** The receipt of an entry under the {@link #endorsed} checkpoint. */
+    public Receipt endorsedReceipt(Path directory, EntryKey entry, Wanted wanted) throws IOException {
+        return db.receipt(
+                entry.sequence(),
+                endorsed(directory, db.blockOf(entry.sequence()).height(), wanted));
+    }
+
+    /**
+     * A checkpoint that covers a block, with what a server's anchors have left in the data directory.
+     *
+     * @param directory that of this database, which may be a shard in a member's
+     */
+    public Checkpoint endorsed(Path directory, long height, Wanted wanted) throws IOException {
+        Path parent = directory.toAbsolutePath().normalize().getParent();
+        boolean shard =
+                parent != null && parent.endsWith("shards") && !Files.exists(directory.resolve(AnchorFiles.DIRECTORY));
+        AnchorFiles files = AnchorFiles.of(
+                shard ? directory.resolve("../..") : directory,
+                Objects.requireNonNull(db.engine().ledgerId()));
+        Checkpoint found = EndorsedNotes.covering(files.newest(), height, wanted);
+        if (found == null) {
+            throw new StoreException(ErrorCode.CONFLICT, EndorsedNotes.missing(height, wanted));
+        }
+        return found;
     }
 
     @Override

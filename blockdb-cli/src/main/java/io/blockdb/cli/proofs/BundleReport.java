@@ -7,17 +7,19 @@ import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.cli.output.Text;
 import io.blockdb.client.wire.JsonTree;
+import io.blockdb.proof.Endorsement;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ProvedTransaction;
 import java.io.IOException;
 import java.util.Base64;
+import java.util.List;
 
 /** Shows what a bundle proves. */
 final class BundleReport {
     private BundleReport() {}
 
-    static void text(ProvedTransaction proved, Output out) throws IOException {
+    static void text(ProvedTransaction proved, List<Endorsement> endorsements, Output out) throws IOException {
         ProvedEntry commit = proved.parts().get(0).outcome();
         out.line("  Id:        " + Text.printable(proved.id()));
         out.line("  Author:    " + (commit.author().isEmpty() ? "not named" : Text.printable(commit.author())));
@@ -25,6 +27,7 @@ final class BundleReport {
         for (ProvedTransaction.Part part : proved.parts()) {
             out.line("  Ledger:    " + part.outcome().checkpoint().origin() + ", block "
                     + part.outcome().height());
+            DemandOptions.text(endorsements.get(proved.parts().indexOf(part)), out);
             for (int i = 0; i < part.entries().size(); i++) {
                 EntryLeaf entry = part.entries().get(i);
                 out.line("    " + part.sequence(i) + ": " + kind(entry) + " in table '"

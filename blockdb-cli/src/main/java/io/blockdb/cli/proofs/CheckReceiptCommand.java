@@ -13,6 +13,8 @@ import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.Demands;
+import io.blockdb.proof.Endorsement;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
@@ -22,6 +24,7 @@ import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
@@ -49,6 +52,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli check-receipt invoice-17.json --key \"$(cat blockdb.vkey)\"",
             "  blockdb-cli check-receipt r.json --key A,A_RETIRED --key B --key C --threshold 2",
+            "  blockdb-cli check-receipt r.json --key \"$KEY\" --witnesses policy.txt --stamp-ca tsa.pem",
             "  blockdb-cli check-receipt r.json --key \"$KEY\" --value invoice-17.pdf"
         })
 public final class CheckReceiptCommand extends BaseCommand {
@@ -82,6 +86,9 @@ public final class CheckReceiptCommand extends BaseCommand {
     @Mixin
     private TrustedKeys keys;
 
+    @Mixin
+    private DemandOptions demanded;
+
     @Option(
             names = "--value",
             paramLabel = "FILE",
@@ -104,11 +111,12 @@ public final class CheckReceiptCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         Keyring keyring = keys.keyring(messages());
+        Demands demands = demanded.demands(session());
         byte[] json = ProofFile.json(session(), file);
         byte[] value = valueFile == null ? null : ProofFile.read(session(), valueFile);
         try {
             if (Bundle.isBundle(json)) {
-                return checkBundle(Bundle.parse(json), keyring, format);
+                return checkBundle(Bundle.parse(json), keyring, demands, format);
             }
             Receipt receipt = Receipt.parse(json);
             Checkpoint signed = Checkpoint.parse(receipt.checkpoint());
@@ -118,7 +126,12 @@ public final class CheckReceiptCommand extends BaseCommand {
                 refuseTwoHistories(remembered, signed, trusted);
             }
             ProvedEntry proved = ReceiptVerifier.verify(withValue(receipt, value), trusted);
-            print(proved, format, remembered == null ? null : compare(remembered, proved.checkpoint(), trusted));
+            Endorsement endorsement = demands.verify(proved.checkpoint());
+            print(
+                    proved,
+                    endorsement,
+                    format,
+                    remembered == null ? null : compare(remembered, proved.checkpoint(), trusted));
             return ExitCode.DONE;
         } catch (MalformedException e) {
             throw ProofFile.unreadable(file, "a receipt", e);
@@ -127,7 +140,7 @@ public final class CheckReceiptCommand extends BaseCommand {
         }
     }
 
-    private int checkBundle(Bundle bundle, Keyring keyring, OutputFormat format)
+    private int checkBundle(Bundle bundle, Keyring keyring, Demands demands, OutputFormat format)
             throws IOException, MalformedException, ProofException {
         if (valueFile != null || checkpointFile != null) {
             throw new UsageException("--value and --checkpoint are for the receipt of one entry, and " + file
@@ -137,11 +150,15 @@ public final class CheckReceiptCommand extends BaseCommand {
             Checkpoint unused = Checkpoint.parse(part.outcome().checkpoint()); // unreadable is not invalid
         }
         ProvedTransaction proved = BundleVerifier.verify(bundle, keyring);
+        List<Endorsement> endorsements = new ArrayList<>();
+        for (ProvedTransaction.Part part : proved.parts()) {
+            endorsements.add(demands.verify(part.outcome().checkpoint()));
+        }
         if (format == OutputFormat.JSON) {
             out().line(BundleReport.json(proved));
         } else {
             out().line(session().style().good("✓") + " The receipt is valid: all of this transaction has happened");
-            BundleReport.text(proved, out());
+            BundleReport.text(proved, endorsements, out());
         }
         return ExitCode.DONE;
     }
@@ -202,7 +219,8 @@ public final class CheckReceiptCommand extends BaseCommand {
         return null;
     }
 
-    private void print(ProvedEntry proved, OutputFormat format, @Nullable String note) throws IOException {
+    private void print(ProvedEntry proved, Endorsement endorsement, OutputFormat format, @Nullable String note)
+            throws IOException {
         byte[] value = proved.value();
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
@@ -223,14 +241,14 @@ public final class CheckReceiptCommand extends BaseCommand {
                         value);
             }
         } else {
-            text(proved, value);
+            text(proved, endorsement, value);
         }
         if (note != null) {
             messages().note(note);
         }
     }
 
-    private void text(ProvedEntry proved, byte @Nullable [] value) throws IOException {
+    private void text(ProvedEntry proved, Endorsement endorsement, byte @Nullable [] value) throws IOException {
         out().line(session().style().good("✓") + " The receipt is valid: this entry is in the ledger");
         fact("Kind", proved.deletion() ? "deletion" : "put");
         fact("Table", Text.printable(proved.table().toString()));
@@ -250,6 +268,7 @@ public final class CheckReceiptCommand extends BaseCommand {
                 "Block",
                 proved.height() + " of " + Counts.format(proved.checkpoint().treeSize(), "block"));
         fact("Ledger", proved.checkpoint().origin().toString());
+        DemandOptions.text(endorsement, out());
         out().line("  Not proved: that there is no newer revision; check-receipt --help says what else is not.");
     }
 

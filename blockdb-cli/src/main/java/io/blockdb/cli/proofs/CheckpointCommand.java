@@ -1,7 +1,9 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -25,11 +27,16 @@ public final class CheckpointCommand extends BaseCommand {
     @Mixin
     private LedgerOption ledger;
 
+    @Mixin
+    private WantedOptions endorsed;
+
     @Override
     public Integer call() throws IOException {
-        out().text(new SigningSource(ledger.one(database()), messages())
-                .checkpoint()
-                .note());
+        DatabaseSource source = ledger.one(database());
+        Checkpoint checkpoint = endorsed.wanted().any()
+                ? endorsed.checkpoint(source)
+                : new SigningSource(source, messages()).checkpoint();
+        out().text(checkpoint.note());
         return ExitCode.DONE;
     }
 }

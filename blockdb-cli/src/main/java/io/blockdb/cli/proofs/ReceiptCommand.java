@@ -69,6 +69,9 @@ public final class ReceiptCommand extends BaseCommand {
     @Mixin
     private LedgerOption ledger;
 
+    @Mixin
+    private WantedOptions endorsed;
+
     @Override
     public Integer call() throws IOException {
         if (sequence != null && at != null) {
@@ -82,8 +85,10 @@ public final class ReceiptCommand extends BaseCommand {
                 text == null ? null : Limits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", text));
         TableName name = table.toRead();
         DatabaseSource source = key == null ? ledger.one(database()) : ledger.ofKey(database(), name, key);
-        Receipt receipt = new SigningSource(source, messages())
-                .receipt(db -> key == null ? EntryKey.of(any(db)) : find(db, name, key));
+        SigningSource.Finder finder = db -> key == null ? EntryKey.of(any(db)) : find(db, name, key);
+        Receipt receipt = endorsed.wanted().any()
+                ? endorsed.receipt(source, finder)
+                : new SigningSource(source, messages()).receipt(finder);
         if (receipt == null) {
             return Failure.NOT_FOUND.report(messages());
         }

@@ -33,6 +33,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.Wanted;
 import io.blockdb.service.Detail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
@@ -81,6 +82,16 @@ public final class RemoteDatabase implements Database {
      */
     public RemoteDatabase ledger(@Nullable LedgerId ledger, boolean cosigned) {
         return new RemoteDatabase(transport, connection, new ProofCalls(ledger, cosigned));
+    }
+
+    /** The same ledger, whose receipts and bundles carry what is wanted. */
+    public RemoteDatabase wanting(Wanted wanted) {
+        return new RemoteDatabase(transport, connection, proofs.wanting(wanted));
+    }
+
+    /** The newest checkpoint that carries what is wanted. */
+    public Checkpoint endorsed(Wanted wanted) throws IOException {
+        return ask(proofs.wanting(wanted).checkpoint(0));
     }
 
     /** Sends a call, and reports a refusal as the engine would. */

@@ -11,6 +11,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.Wanted;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,15 +25,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ledger the ledger to ask; null for the only one, shard 0, or the shard of a key
  * @param cosigned whether all members that hold the ledger should sign
+ * @param wanted what else the checkpoints should carry
  */
-public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
+public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wanted) {
     /** The calls without a ledger, which one member signs. */
     public static final ProofCalls USUAL = new ProofCalls(null, false);
 
     private static final String TEXT = "text/plain, application/problem+json";
 
+    /** The calls for proofs with only the ledger's own signatures. */
+    public ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
+        this(ledger, cosigned, Wanted.NOTHING);
+    }
+
+    /** The same calls for checkpoints that carry what is wanted. */
+    public ProofCalls wanting(Wanted other) {
+        return new ProofCalls(ledger, cosigned, other);
+    }
+
     private <T> Call<T> signed(Request request, Call.Reader<byte[], T> parser) {
         request.with("ledger", ledger).with("cosigned", cosigned).slow();
+        request.with("witnessed", wanted.witnessed()).with("stamped", wanted.stamped());
         return Call.of(request, answer -> parser.read(answer.body()));
     }
 

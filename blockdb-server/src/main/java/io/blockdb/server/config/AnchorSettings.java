@@ -59,7 +59,7 @@ final class AnchorSettings {
                 text -> text.isEmpty() || isWebAddress(text));
     }
 
-    private static boolean isWebAddress(String text) {
+    static boolean isWebAddress(String text) {
         try {
             URI address = new URI(text);
             return text.matches("https?://.*")

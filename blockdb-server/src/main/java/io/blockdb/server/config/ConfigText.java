@@ -27,6 +27,7 @@ final class ConfigText {
             "limits", "Limits on what a client can make the server store, read or wait for.",
             "logging", "What is logged, and where.",
             "anchors", "Checkpoints that others keep protect against the operator. See docs/anchors.md.",
+            "witness", "This server as a witness for other logs. See docs/witnesses.md.",
             "cluster", "This node and its peers.",
             "redis", "The protocol of Redis.");
 

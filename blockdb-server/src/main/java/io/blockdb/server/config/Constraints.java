@@ -41,6 +41,7 @@ final class Constraints {
         }
         raftPort(values, complaints);
         memberCertificate(values, complaints);
+        WitnessSettings.check(values, complaints);
     }
 
     private static void memberCertificate(Values values, Complaints complaints) {
@@ -102,7 +103,7 @@ final class Constraints {
         }
     }
 
-    private static void add(Values values, Complaints complaints, Setting<?> setting, String what) {
+    static void add(Values values, Complaints complaints, Setting<?> setting, String what) {
         complaints.at(values.origin(setting).where(), setting.path() + " " + what);
     }
 }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls certificates
  * @param limits what a client can make the server store, read or wait for
  * @param anchors where checkpoints are sent
+ * @param witnessing the witnesses of this server, and this server as a witness
  * @param cluster this node and its peers
  * @param auth authentication and lockout
  * @param logging what is logged, and where
@@ -30,6 +31,7 @@ public record ServerConfig(
         Tls tls,
         Limits limits,
         Anchors anchors,
+        Witnessing witnessing,
         Cluster cluster,
         Auth auth,
         Logging logging,
@@ -415,7 +417,7 @@ public record ServerConfig(
                 cluster.transactionTimeout,
                 cluster.watchdogTimeout,
                 member);
-        return new ServerConfig(database, server, tls, limits, anchors, changed, auth, logging, redis);
+        return new ServerConfig(database, server, tls, limits, anchors, witnessing, changed, auth, logging, redis);
     }
 
     /** The engine's options for these settings. */

@@ -15,6 +15,7 @@ final class Settings {
                     LimitSettings.ALL,
                     LoggingSettings.ALL,
                     AnchorSettings.ALL,
+                    WitnessSettings.ALL,
                     ClusterSettings.ALL,
                     RedisSettings.ALL)
             .<Setting<?>>flatMap(List::stream)
@@ -50,6 +51,7 @@ final class Settings {
                 ServerSettings.tls(values),
                 LimitSettings.config(values),
                 AnchorSettings.config(values),
+                WitnessSettings.config(values),
                 ClusterSettings.config(values),
                 AuthSettings.config(values),
                 LoggingSettings.config(values),

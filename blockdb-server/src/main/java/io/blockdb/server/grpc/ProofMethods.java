@@ -3,6 +3,7 @@ package io.blockdb.server.grpc;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.Wanted;
 import io.blockdb.server.ledgers.Proofs;
 import io.blockdb.server.ledgers.Prover;
 import io.blockdb.server.ledgers.Target;
@@ -42,17 +43,19 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
     private CompletableFuture<GetReceiptResponse> receipt(Call call, GetReceiptRequest request) throws IOException {
         GuardedStore store = call.guard().store();
         long sequence = request.hasSequence() ? Asked.number("sequence", request.getSequence(), 0, Long.MAX_VALUE) : -1;
+        Wanted wanted = new Wanted(request.getWitnessed(), request.getStamped());
         String receipt;
         if (request.getKey().isEmpty() && request.hasSequence()) {
             int shard = Asked.shard(store, request.getLedgerId());
-            receipt = inTurn(() -> proofs.receipt(current(call, shard), sequence, request.getCosigned())
+            receipt = inTurn(() -> proofs.endorsements()
+                    .of(proofs.receipt(current(call, shard), sequence, request.getCosigned()), wanted)
                     .toJson());
         } else {
             TableName table = Asked.table(request.getTable());
             byte[] key = asked.key(request.getKey());
             boolean named = !request.getLedgerId().isEmpty();
             int shard = named ? Asked.shard(store, request.getLedgerId()) : shardOf(store, table, key);
-            receipt = receipt(current(call, shard), table, key, sequence, request.getCosigned());
+            receipt = receipt(current(call, shard), table, key, sequence, request.getCosigned(), wanted);
         }
         return CompletableFuture.completedFuture(
                 GetReceiptResponse.newBuilder().setReceipt(receipt).build());
@@ -61,7 +64,13 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
     /** The receipt of an entry that was just read. */
     String receipt(Call call, Revision entry) throws IOException {
         int shard = shardOf(call.guard().store(), entry.table(), entry.key());
-        return receipt(new Target(call.guard(), shard, false), entry.table(), entry.key(), entry.sequence(), false);
+        return receipt(
+                new Target(call.guard(), shard, false),
+                entry.table(),
+                entry.key(),
+                entry.sequence(),
+                false,
+                Wanted.NOTHING);
     }
 
     private static int shardOf(GuardedStore store, TableName table, byte[] key) throws IOException {
@@ -75,14 +84,14 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
         return target;
     }
 
-    private String receipt(Target target, TableName table, byte[] key, long sequence, boolean cosigned)
+    private String receipt(Target target, TableName table, byte[] key, long sequence, boolean cosigned, Wanted wanted)
             throws IOException {
         return inTurn(() -> {
             Receipt receipt = proofs.receipt(target, table, key, sequence, cosigned);
             if (receipt == null) {
                 throw Messages.notFound(key);
             }
-            return receipt.toJson();
+            return proofs.endorsements().of(receipt, wanted).toJson();
         });
     }
 
@@ -97,8 +106,10 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
 
     private CompletableFuture<GetBundleResponse> bundle(Call call, GetBundleRequest request) throws IOException {
         String id = request.getTransactionId();
-        String json = inTurn(
-                () -> proofs.bundle(call.guard(), id, request.getCosigned()).toJson());
+        Wanted wanted = new Wanted(request.getWitnessed(), request.getStamped());
+        String json = inTurn(() -> proofs.endorsements()
+                .of(proofs.bundle(call.guard(), id, request.getCosigned()), wanted)
+                .toJson());
         return CompletableFuture.completedFuture(
                 GetBundleResponse.newBuilder().setBundle(json).build());
     }

@@ -89,6 +89,11 @@ public final class Body {
         };
     }
 
+    /** As {@link #first(int, Handler)}, whatever the type of the body is. */
+    public static Handler ofAnyType(int bytesMax, Handler next) {
+        return ofAnyType(bytesMax, SMALL_TIMEOUT, () -> Problem.invalid("the body arrived too slowly"), next);
+    }
+
     /**
      * Calls the handler once the body has arrived, whatever its type is.
      *

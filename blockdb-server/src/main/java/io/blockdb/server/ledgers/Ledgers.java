@@ -1,5 +1,6 @@
 package io.blockdb.server.ledgers;
 
+import io.blockdb.server.anchors.Anchors;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
 import java.nio.file.Path;
@@ -11,22 +12,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param proofs receipts, checkpoints and keys
  * @param blocks the blocks themselves
+ * @param tiles the ledger tree as a tiled log
  * @param reports verification, lists and figures
  * @param upkeep erasures and backups
  * @param members the members of the cluster
  * @param holders the way to a ledger that this member does not hold
  */
-public record Ledgers(Proofs proofs, Blocks blocks, Reports reports, Upkeep upkeep, Members members, Holders holders) {
+public record Ledgers(
+        Proofs proofs, Blocks blocks, Tiles tiles, Reports reports, Upkeep upkeep, Members members, Holders holders) {
     /**
      * The ledgers of a node.
      *
      * @param warnings where damage is reported
      * @param backups the directory for backups; null if none are written
      */
-    public static Ledgers of(Node node, InstantSource clock, Warnings warnings, @Nullable Path backups) {
+    public static Ledgers of(
+            Node node, Anchors anchors, InstantSource clock, Warnings warnings, @Nullable Path backups) {
+        Blocks blocks = new Blocks(node);
         return new Ledgers(
-                new Proofs(node),
-                new Blocks(node),
+                new Proofs(node, anchors),
+                blocks,
+                new Tiles(node, blocks),
                 new Reports(node, new Integrity(node, clock, warnings)),
                 new Upkeep(node, backups),
                 new Members(node),

@@ -13,6 +13,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.ShardService;
+import io.blockdb.server.anchors.Anchors;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.server.security.Caller;
@@ -45,14 +46,21 @@ public final class Proofs {
     private static final Pattern TRANSACTION = Pattern.compile("[!-~]{1,128}");
 
     private final Node node;
+    private final Endorsements endorsements;
     private final NodeShards.@Nullable Offered<Prover> provers;
 
-    Proofs(Node node) {
+    Proofs(Node node, Anchors anchors) {
         NodeShards shards = node.shards();
         this.node = node;
+        this.endorsements = new Endorsements(node, anchors);
         this.provers = shards == null
                 ? null
                 : shards.offer(Prover.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), true));
+    }
+
+    /** Adds cosignatures and time stamps to these proofs. */
+    public Endorsements endorsements() {
+        return endorsements;
     }
 
     private BlockDb database(Target target) throws IOException {

@@ -53,10 +53,11 @@ public final class Description {
                 .forEach((status, response) -> responses.put(Integer.valueOf(status), schemas.resolved(response)));
         Object body = null;
         Object example = null;
-        if (operation.get("requestBody") != null) {
-            Map<String, @Nullable Object> media = JsonTree.object(JsonTree.object(
-                            JsonTree.object(operation.get("requestBody")).get("content"))
-                    .get("application/json"));
+        Object content =
+                JsonTree.object(operation.getOrDefault("requestBody", Map.of())).get("content");
+        if (content != null && JsonTree.object(content).containsKey("application/json")) {
+            Map<String, @Nullable Object> media =
+                    JsonTree.object(JsonTree.object(content).get("application/json"));
             body = media.get("schema");
             example = media.get("example");
         }

@@ -59,6 +59,7 @@ class OpenApiAnswersTest {
     void everyAnswerIsGivenAndIsAsItIsDescribed() throws Exception {
         damaged();
         withoutKey();
+        new AskingAWitness(asking).everything(directory.resolve("witness"));
         try (TrialServer server = new TrialServer(directory.resolve("db"))) {
             asking.of(server.port(), null);
             writing();

@@ -57,7 +57,7 @@ class RequestWatchTest {
     }
 
     /** Starts to listen without waiting for the database to open. */
-    private void begin() {
+    private void begin() throws IOException {
         Route slow = new Route(HandlerType.GET, "/slow/{name}", Access.OPEN, ctx -> {
             long begin = System.nanoTime();
             while (System.nanoTime() - begin < 2 * SLOW_MILLIS * 1_000_000) {

@@ -85,6 +85,11 @@ class RightsTest {
                     rows(KNOWN, "GET /stats", "GET /metrics", "GET /cluster/balance", "GET /api/v1/auth/whoami"),
                     rows(KNOWN, "GET /api/v1/tables", "GET /api/v1/indexes", "POST /api/v1/auth/logout"),
                     rows(KNOWN, "GET /api/v1/ledger/checkpoint", "GET /api/v1/ledger/checkpoints"),
+                    rows(KNOWN, "GET /api/v1/ledger/submission-keys", "GET /api/v1/tiles/{ledger_id}/checkpoint"),
+                    rows(KNOWN, "GET /api/v1/tiles/{ledger_id}/tile/{level}/<index>"),
+                    rows(AUDITS, "GET /api/v1/tiles/{ledger_id}/tile/entries/<index>"),
+                    rows(ALL, "POST /api/v1/witness/add-checkpoint", "GET /api/v1/witness/key"),
+                    rows(ALL, "GET /api/v1/witness/{origin_hash}/checkpoint"),
                     rows(KNOWN, "GET /api/v1/ledger/consistency?from=1", "GET /api/v1/ledger/keys"),
                     rows(KNOWN, "POST /api/v1/tx", "GET /api/v1/tx/{tx_id}"),
                     rows(KNOWN, "POST /api/v1/tx/{tx_id}/commit", "POST /api/v1/tx/{tx_id}/rollback"),
@@ -209,6 +214,7 @@ class RightsTest {
                                 route.endsWith("/receipt") || !route.contains("{tx_id}") ? committed : begin(token))
                         .replace("{table}", "t")
                         .replace("<key>", "k")
+                        .replace("<index>", "000.p/1")
                         .replace("{height}", "1")
                         .replaceAll("\\{[a-z_]+}", SOMEBODY);
                 boolean stream = route.contains("watch") || route.contains("subscribe");

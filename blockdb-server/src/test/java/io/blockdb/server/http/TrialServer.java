@@ -2,7 +2,10 @@ package io.blockdb.server.http;
 
 import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
+import io.blockdb.io.Environment;
 import io.blockdb.ledger.DiskFullException;
+import io.blockdb.server.anchors.Anchors;
+import io.blockdb.server.anchors.Witnesses;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.DatabaseSource;
 import io.blockdb.server.feed.Feed;
@@ -139,7 +142,10 @@ public final class TrialServer implements AutoCloseable {
         Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
 
         transactions = new OpenTransactions(failing, config.limits(), memory);
-        Ledgers ledgers = Ledgers.of(failing, clock, warnings, config.database().backupDir());
+        Anchors anchors = new Anchors(config, failing, Environment.system(), List.of());
+        Witnesses witnesses = new Witnesses(config.witnessing(), Environment.system());
+        Ledgers ledgers =
+                Ledgers.of(failing, anchors, clock, warnings, config.database().backupDir());
         Traffic traffic = Traffic.of(config, metrics);
         grpc = new GrpcServer(
                 config,
@@ -148,7 +154,18 @@ public final class TrialServer implements AutoCloseable {
                 gate,
                 memory,
                 new Services(config, failing, feed, transactions, ledgers.proofs(), traffic.limits()));
-        http = new Api(config, failing, gate, memory, feed, transactions, ledgers, traffic, monitoring, clock)
+        http = new Api(
+                        config,
+                        failing,
+                        gate,
+                        memory,
+                        feed,
+                        transactions,
+                        ledgers,
+                        witnesses,
+                        traffic,
+                        monitoring,
+                        clock)
                 .server(null, List.of(), grpc)
                 .start();
     }

@@ -18,6 +18,8 @@ public enum Program {
     CURL("curl", List.of("curl"), "--version"),
     DPKG_DEB("dpkg", List.of("dpkg-deb"), "--version"),
     GIT("git", List.of("git"), "--version"),
+    /** Tests compile against the sources of the package golang-golang-x-mod-dev. */
+    GO("golang-go golang-golang-x-mod-dev", List.of("go"), "version"),
     /** Debian 12 lacks it. conda-forge has it. */
     GRPCURL("", List.of("grpcurl"), "-version"),
     LINTIAN("lintian", List.of("lintian"), "--version"),

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.server.anchors.Witnesses;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.http.HttpServer;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param feed the live feed
  * @param transactions the transactions that clients have begun
  * @param ledgers proofs, reports and upkeep
+ * @param witnesses its witnesses, and the one that it is
  * @param traffic the threads, limits and log of its port
  * @param monitoring the sources of health and metrics
  * @param clock the clock that decides when tokens expire
@@ -42,6 +44,7 @@ public record Api(
         Feed feed,
         OpenTransactions transactions,
         Ledgers ledgers,
+        Witnesses witnesses,
         Traffic traffic,
         Monitoring monitoring,
         InstantSource clock) {
@@ -82,7 +85,14 @@ public record Api(
                         new TableResource(targets, reading).routes(),
                         new TableRoutes(targets, reading, writes).routes(),
                         new IndexResource(targets, reading, ledgers.reports()).routes(),
-                        new LedgerResource(targets, reading, ledgers.proofs()).routes(),
+                        new LedgerResource(
+                                        targets,
+                                        reading,
+                                        ledgers.proofs(),
+                                        ledgers.proofs().endorsements())
+                                .routes(),
+                        new TileResource(targets, ledgers.tiles()).routes(),
+                        new WitnessResource(witnesses, ledgers.proofs()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),

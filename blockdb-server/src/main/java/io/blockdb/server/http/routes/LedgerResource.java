@@ -6,6 +6,7 @@ import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.Wanted;
 import io.blockdb.server.http.Access;
 import io.blockdb.server.http.Asked;
 import io.blockdb.server.http.Body;
@@ -16,6 +17,7 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.Problem;
 import io.blockdb.server.http.json.Records;
+import io.blockdb.server.ledgers.Endorsements;
 import io.blockdb.server.ledgers.Proofs;
 import io.blockdb.server.ledgers.Prover;
 import io.blockdb.server.ledgers.Target;
@@ -33,9 +35,9 @@ import java.util.stream.Collectors;
  *
  * <p>Threading: any thread.
  */
-record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
+record LedgerResource(Targets targets, Reading reading, Proofs proofs, Endorsements endorsements) {
     private static final String PATH = "/api/v1/ledger";
-    private static final String NOTE_TYPE = "text/plain; charset=utf-8";
+    static final String NOTE_TYPE = "text/plain; charset=utf-8";
 
     List<Route> routes() {
         return List.of(
@@ -68,6 +70,7 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
         byte[] key = Asked.key(ctx, Asked.encoding(ctx));
         long sequence = Asked.number(ctx, "sequence", 0, Long.MAX_VALUE, -1);
         boolean cosigned = Asked.truth(ctx, "cosigned");
+        Wanted wanted = wanted(ctx);
         // Who may have the receipt of a system table depends on the table.
         At now = table.isSystem() ? Reading.current(ctx) : Reading.current(ctx).only(table, key);
         reading.at(ctx, target, now, current -> {
@@ -76,17 +79,21 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
             if (receipt == null) {
                 throw EntryJson.notFound(key);
             }
-            Replies.bytes(ctx, Negotiation.JSON, receipt.toJsonBytes());
+            Replies.bytes(
+                    ctx, Negotiation.JSON, endorsements.of(receipt, wanted).toJsonBytes());
         });
     }
 
     private void receiptBySequence(Context ctx, Target target) throws IOException {
         long sequence = needed(ctx, "sequence", "name the entry's sequence number");
+        Wanted wanted = wanted(ctx);
         RequestMemory.of(ctx).awaitTurn();
-        Replies.bytes(
-                ctx,
-                Negotiation.JSON,
-                proofs.receipt(target, sequence, Asked.truth(ctx, "cosigned")).toJsonBytes());
+        Receipt receipt = proofs.receipt(target, sequence, Asked.truth(ctx, "cosigned"));
+        Replies.bytes(ctx, Negotiation.JSON, endorsements.of(receipt, wanted).toJsonBytes());
+    }
+
+    private static Wanted wanted(Context ctx) {
+        return new Wanted(Asked.truth(ctx, "witnessed"), Asked.truth(ctx, "stamped"));
     }
 
     private static long needed(Context ctx, String name, String advice) {
@@ -100,14 +107,19 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs) {
     private void bundle(Context ctx) throws IOException {
         String id = ctx.pathParam("tx_id");
         boolean cosigned = Asked.truth(ctx, "cosigned");
+        Wanted wanted = wanted(ctx);
         RequestMemory.of(ctx).awaitTurn();
-        Bundle bundle = proofs.bundle(Asked.guard(ctx), id, cosigned);
+        Bundle bundle = endorsements.of(proofs.bundle(Asked.guard(ctx), id, cosigned), wanted);
         Replies.bytes(ctx, Negotiation.JSON, bundle.toJson().getBytes(StandardCharsets.UTF_8));
     }
 
     private void checkpoint(Context ctx, Target target) throws IOException {
         long atLeast = Asked.number(ctx, "at_least", 0, Long.MAX_VALUE, 0);
-        Checkpoint checkpoint = proofs.checkpoint(target, atLeast, Asked.truth(ctx, "cosigned"));
+        boolean cosigned = Asked.truth(ctx, "cosigned");
+        Wanted wanted = wanted(ctx);
+        Checkpoint checkpoint = wanted.any()
+                ? endorsements.checkpoint(target, atLeast, wanted)
+                : proofs.checkpoint(target, atLeast, cosigned);
         ctx.contentType(NOTE_TYPE).result(checkpoint.note());
     }
 

@@ -43,6 +43,11 @@ final class Targets {
         return ctx -> run(ctx, new Target(Asked.guard(ctx), named(ctx), false), action);
     }
 
+    /** For a request about the ledger that the path names. */
+    Handler ledgerOfPath(Action action) {
+        return ctx -> run(ctx, new Target(Asked.guard(ctx), shardOf(ctx, ctx.pathParam("ledger_id")), false), action);
+    }
+
     /** For a request about all ledgers, unless the query names one. Each ledger has system tables of its own. */
     Handler all(Action action) {
         return ctx -> run(
@@ -66,7 +71,7 @@ final class Targets {
         int shard = table.isSystem() ? named : guard.store().shardOf(table, key);
         if (shard != named && ctx.queryParam("ledger") != null) {
             throw noSuchLedger(
-                    ctx,
+                    String.valueOf(ctx.queryParam("ledger")),
                     "for this key: it belongs to " + guard.store().ledgers().get(shard));
         }
         run(ctx, new Target(guard, shard, !table.isSystem()), action);
@@ -79,13 +84,14 @@ final class Targets {
      */
     static int named(Context ctx) throws IOException {
         String ledger = ctx.queryParam("ledger");
-        if (ledger == null) {
-            return 0;
-        }
+        return ledger == null ? 0 : shardOf(ctx, ledger);
+    }
+
+    private static int shardOf(Context ctx, String ledger) throws IOException {
         List<String> ids = Asked.guard(ctx).store().ledgers();
         if (!ids.contains(ledger)) {
             throw noSuchLedger(
-                    ctx,
+                    ledger,
                     ids.size() == 1
                             ? "on this server: it keeps " + ids.get(0)
                             : "in this cluster: see /api/v1/ledger/checkpoints");
@@ -99,10 +105,8 @@ final class Targets {
         return Asked.guard(ctx).store();
     }
 
-    private static Problem noSuchLedger(Context ctx, String where) {
-        return new Problem(
-                        Problem.Kind.NOT_FOUND,
-                        "there is no ledger '" + Shown.text(String.valueOf(ctx.queryParam("ledger"))) + "' " + where)
+    private static Problem noSuchLedger(String ledger, String where) {
+        return new Problem(Problem.Kind.NOT_FOUND, "there is no ledger '" + Shown.text(ledger) + "' " + where)
                 .with("reason", "NO_SUCH_LEDGER");
     }
 

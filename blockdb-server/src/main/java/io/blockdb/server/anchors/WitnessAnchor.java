@@ -1,0 +1,114 @@
+package io.blockdb.server.anchors;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.anchors.Acceptance;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.NoteSigner;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.SignedNote;
+import io.blockdb.server.config.Witnessing;
+import io.blockdb.witness.AddCheckpoint;
+import io.blockdb.witness.Verdict;
+import java.io.IOException;
+import java.net.URI;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/** Has a witness cosign each checkpoint (C2SP tlog-witness). */
+final class WitnessAnchor implements Anchor {
+    /** The witness's size is learned from its first answer. Another leader may change it once more. */
+    private static final int ATTEMPTS = 3;
+
+    private final Witnessing.Remote witness;
+    private final Function<String, NoteSigner> submissionKeys;
+    private final Post post;
+
+    /** @param submissionKeys gives the submission key of an origin */
+    WitnessAnchor(Witnessing.Remote witness, Function<String, NoteSigner> submissionKeys) {
+        this.witness = witness;
+        this.submissionKeys = submissionKeys;
+        this.post = new Post(URI.create(witness.prefix().toString().replaceFirst("/*$", "/add-checkpoint")));
+    }
+
+    @Override
+    public Acceptance.Kind kind() {
+        return Acceptance.Kind.WITNESS;
+    }
+
+    @Override
+    public String name() {
+        return "witness:" + witness.key().name();
+    }
+
+    @Override
+    public String address() {
+        return witness.toString();
+    }
+
+    /** A witness tells what it knows only in answer to a checkpoint. A new one follows anyway. */
+    @Override
+    public void check(Submission submission) throws IOException {
+        if (submission.accepted() == submission.checkpoint().treeSize()) {
+            byte[] unused = send(submission);
+        }
+    }
+
+    @Override
+    public byte[] send(Submission submission) throws IOException {
+        SignedNote own = submission.checkpoint().signedNote();
+        NoteSigner signer = submissionKeys.apply(own.origin());
+        SignedNote note = own.with(List.of(signer.sign(own)));
+        long size = submission.accepted();
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            AddCheckpoint request =
+                    new AddCheckpoint(size, submission.proofFrom(size).path(), note);
+            Post.Answer answer = post.send(
+                    Map.of("Content-Type", "text/plain; charset=utf-8"),
+                    request.toString().getBytes(UTF_8));
+            String body = new String(answer.body(), UTF_8);
+            switch (answer.status()) {
+                case Verdict.COSIGNED -> {
+                    return cosignature(own, body).toString().getBytes(UTF_8);
+                }
+                case Verdict.OTHER_SIZE -> size = otherSize(size, body);
+                case Verdict.INCONSISTENT -> throw anotherHistory(size, answer.status());
+                case Verdict.UNTRUSTED, Verdict.UNKNOWN_LOG ->
+                    throw new IOException(post + " has answered " + answer.status()
+                            + ": check its address, and ask its operator to register " + signer.key());
+                default -> throw new IOException(post + " has answered " + answer.status() + ", expected 200");
+            }
+        }
+        throw new IOException(post + " has named another size " + ATTEMPTS + " times: does a second server submit?");
+    }
+
+    /** Version 1.0 of the protocol also answers 409 to a second root for the size that it has. */
+    private long otherSize(long sent, String body) throws IOException {
+        if (!body.matches("[0-9]{1,18}\n?")) {
+            throw new IOException(post + " has answered 409 without a size");
+        }
+        long size = Long.parseLong(body.strip());
+        if (size == sent) {
+            throw anotherHistory(size, Verdict.OTHER_SIZE);
+        }
+        return size;
+    }
+
+    private static InconsistentException anotherHistory(long size, int status) {
+        return new InconsistentException("it refuses to sign (" + status + "): it has cosigned a checkpoint of " + size
+                + " blocks, and the ledger's first blocks have another root");
+    }
+
+    private SignedNote.Line cosignature(SignedNote note, String lines) throws IOException {
+        try {
+            SignedNote.Line line = witness.key().lineIn(note.signedBy(SignedNote.signatures(lines)));
+            if (line == null) {
+                throw new IOException(post + " has not signed with " + witness.key() + ": check anchors.witnesses");
+            }
+            return line;
+        } catch (MalformedException | ProofException | IllegalArgumentException e) {
+            throw new IOException(post + " has answered without a valid cosignature: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.blockdb.server.http.routes;
+
+import io.blockdb.proof.SignedNote;
+import io.blockdb.server.anchors.Witnesses;
+import io.blockdb.server.http.Access;
+import io.blockdb.server.http.Body;
+import io.blockdb.server.http.Negotiation;
+import io.blockdb.server.http.Route;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.ledgers.Proofs;
+import io.blockdb.server.ledgers.Prover;
+import io.blockdb.witness.AddCheckpoint;
+import io.blockdb.witness.Verdict;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import io.javalin.http.HandlerType;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * This server as a witness for other logs (C2SP tlog-witness), and the keys by which witnesses know its own. The protocol
+ * has no credentials: a log is known by its signature.
+ *
+ * <p>Threading: any thread.
+ */
+record WitnessResource(Witnesses witnesses, Proofs proofs) {
+    private static final String PREFIX = "/api/v1/witness";
+
+    List<Route> routes() {
+        return List.of(
+                new Route(
+                        HandlerType.GET,
+                        "/api/v1/ledger/submission-keys",
+                        Access.READ,
+                        List.of(Negotiation.TEXT),
+                        this::submissionKeys),
+                route(HandlerType.POST, "/add-checkpoint", Body.ofAnyType(AddCheckpoint.LENGTH_MAX, this::add)),
+                route(HandlerType.GET, "/key", ctx -> text(ctx, witnesses.own().key() + "\n")),
+                route(HandlerType.GET, "/{origin_hash}/checkpoint", this::newest));
+    }
+
+    private static Route route(HandlerType method, String path, Handler handler) {
+        return new Route(method, PREFIX + path, Access.OPEN, List.of(Negotiation.TEXT), handler);
+    }
+
+    private void submissionKeys(Context ctx) throws IOException {
+        StringBuilder keys = new StringBuilder();
+        for (Prover.Signed signed : proofs.checkpoints(false)) {
+            String origin = signed.note().substring(0, signed.note().indexOf('\n'));
+            keys.append(witnesses.submissionKey(origin)).append('\n');
+        }
+        text(ctx, keys.toString());
+    }
+
+    private void add(Context ctx) throws IOException {
+        Verdict verdict = witnesses.own().add(Body.of(ctx));
+        ctx.status(verdict.status()).contentType(verdict.type()).result(verdict.body());
+    }
+
+    private void newest(Context ctx) {
+        SignedNote note = witnesses.own().newest(ctx.pathParam("origin_hash"));
+        if (note == null) {
+            throw new Problem(
+                    Problem.Kind.NOT_FOUND, "this witness has cosigned no log whose origin has this SHA-256 in hex");
+        }
+        text(ctx, note.toString());
+    }
+
+    private static void text(Context ctx, String text) {
+        ctx.contentType(LedgerResource.NOTE_TYPE).result(text);
+    }
+}

@@ -1,0 +1,66 @@
+package io.blockdb.anchors;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.Demands;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SignedNote;
+import io.blockdb.proof.Wanted;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Puts the cosignatures and the time stamp that anchors have given into the note of their checkpoint. */
+public final class EndorsedNotes {
+    private EndorsedNotes() {}
+
+    /**
+     * The checkpoint for the receipt of a block: the one that most witnesses have cosigned, and of those the newest.
+     *
+     * @param newest as {@link AnchorFiles#newest}
+     * @return null if none covers the block and has what is wanted
+     */
+    public static @Nullable Checkpoint covering(List<Anchored> newest, long height, Wanted wanted) throws IOException {
+        Comparator<Anchored> order = Comparator.comparingInt(
+                each -> wanted.witnessed() ? each.of(Acceptance.Kind.WITNESS).size() : 0);
+        Anchored best = newest.stream()
+                .filter(each -> each.size() > height)
+                .filter(each ->
+                        !wanted.witnessed() || !each.of(Acceptance.Kind.WITNESS).isEmpty())
+                .filter(each ->
+                        !wanted.stamped() || !each.of(Acceptance.Kind.STAMP).isEmpty())
+                .max(order.thenComparingLong(Anchored::size))
+                .orElse(null);
+        try {
+            return best == null ? null : endorsed(best, wanted);
+        } catch (MalformedException e) {
+            throw new IOException("a stored cosignature is damaged: " + e.getMessage(), e);
+        }
+    }
+
+    private static Checkpoint endorsed(Anchored anchored, Wanted wanted) throws MalformedException {
+        List<SignedNote.Line> lines = new ArrayList<>();
+        if (wanted.witnessed()) {
+            for (Acceptance each : anchored.of(Acceptance.Kind.WITNESS)) {
+                lines.addAll(SignedNote.signatures(new String(each.evidence(), UTF_8)));
+            }
+        }
+        if (wanted.stamped()) {
+            lines.add(
+                    Demands.stampLine(anchored.of(Acceptance.Kind.STAMP).get(0).evidence()));
+        }
+        return Checkpoint.parse(anchored.checkpoint().signedNote().with(lines).toString());
+    }
+
+    /** Says why {@link #covering} has found none. */
+    public static String missing(long height, Wanted wanted) {
+        String lacks = !wanted.stamped()
+                ? "a cosignature"
+                : wanted.witnessed() ? "a cosignature and a time stamp" : "a time stamp";
+        return "no checkpoint with " + lacks + " covers block " + height + " yet: ask again after anchors.interval,"
+                + " and see in /health whether the server has such an anchor";
+    }
+}

@@ -1,0 +1,164 @@
+package io.blockdb.proof;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Internal;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The public key of any log (C2SP signed-note) or of a witness (C2SP tlog-cosignature). {@link #toString} is its
+ * published form, {@code name+key_id+base64(type || public key)}. Immutable, compared by value.
+ */
+@Internal
+public final class NoteKey {
+    /** The type of a log's key: Ed25519 over the text. */
+    static final byte LOG = 1;
+
+    /** The type of a witness's key: Ed25519 over a time and the text. */
+    static final byte WITNESS = 4;
+
+    private static final int SIGNATURE_LENGTH = 64;
+
+    /** The last second of the year 9999. */
+    private static final long SECONDS_MAX = 253_402_300_799L;
+
+    private final String name;
+    private final byte type;
+    private final byte[] publicKey;
+    private final String keyId;
+    private final String published;
+
+    NoteKey(String name, byte type, byte[] publicKey) {
+        byte[] typed = ByteBuffer.allocate(1 + publicKey.length)
+                .put(type)
+                .put(publicKey)
+                .array();
+        var digest = Sha256.digest();
+        digest.update((name + "\n").getBytes(UTF_8));
+        digest.update(typed);
+        this.name = name;
+        this.type = type;
+        this.publicKey = publicKey;
+        this.keyId = HexFormat.of().formatHex(Sha256.finish(digest).toBytes(), 0, SignedNote.KEY_ID_LENGTH);
+        this.published = name + "+" + keyId + "+" + CanonicalBase64.encode(typed);
+    }
+
+    /**
+     * Parses the key of a log.
+     *
+     * @throws MalformedException if the text is anything else
+     */
+    public static NoteKey ofLog(String text) throws MalformedException {
+        return parse(text, LOG, "log");
+    }
+
+    /**
+     * Parses the key of a witness.
+     *
+     * @throws MalformedException if the text is anything else
+     */
+    public static NoteKey ofWitness(String text) throws MalformedException {
+        return parse(text, WITNESS, "witness");
+    }
+
+    private static NoteKey parse(String text, byte type, String owner) throws MalformedException {
+        String[] parts = text.split("\\+", 3);
+        byte[] typed = parts.length == 3 && SignedNote.isKeyName(parts[0]) ? CanonicalBase64.decode(parts[2]) : null;
+        if (typed == null || typed.length == 0) {
+            throw new MalformedException("the key of a " + owner + " is not of the form name+key_id+base64");
+        }
+        String whose = "the key of the " + owner + " '" + parts[0] + "'";
+        if (typed[0] != type || typed.length != 1 + Ed25519.KEY_LENGTH) {
+            throw new MalformedException(whose + " has the type " + (typed[0] & 0xff) + " and " + (typed.length - 1)
+                    + " bytes, expected the type " + type + " and " + Ed25519.KEY_LENGTH + " bytes");
+        }
+        NoteKey key = new NoteKey(parts[0], type, Arrays.copyOfRange(typed, 1, typed.length));
+        String problem = Ed25519.problem(key.publicKey);
+        if (problem != null) {
+            throw new MalformedException(whose + ": " + problem);
+        }
+        if (!key.keyId.equals(parts[1])) {
+            throw new MalformedException(whose + " has a wrong key_id: its name and key give " + key.keyId);
+        }
+        return key;
+    }
+
+    /** The name in its signature lines. */
+    public String name() {
+        return name;
+    }
+
+    String keyId() {
+        return keyId;
+    }
+
+    /** Whether the same private key signs for both, whatever their names are. */
+    boolean hasSameHolder(NoteKey other) {
+        return Arrays.equals(publicKey, other.publicKey);
+    }
+
+    /** What a witness signs. */
+    static byte[] cosigned(long seconds, SignedNote note) {
+        return ("cosignature/v1\ntime " + seconds + "\n" + note.text()).getBytes(UTF_8);
+    }
+
+    /** The Unix time in a valid line of a witness. */
+    static long seconds(SignedNote.Line line) {
+        return ByteBuffer.wrap(line.signature()).getLong();
+    }
+
+    /**
+     * The first line of this key in a note, or null if it has none.
+     *
+     * @throws ProofException if any line of this key is invalid
+     */
+    public SignedNote.@Nullable Line lineIn(SignedNote note) throws ProofException {
+        List<SignedNote.Line> own = note.signatures().stream()
+                .filter(line -> line.keyId().equals(keyId) && line.name().equals(name))
+                .toList();
+        Set<String> checked = new HashSet<>();
+        for (SignedNote.Line line : own) {
+            if (checked.add(line.toString()) && !verifies(note, line)) {
+                throw new ProofException(
+                        type == LOG ? ProofException.Step.CHECKPOINT : ProofException.Step.WITNESSES,
+                        "the signature of " + name + "+" + keyId + " is invalid");
+            }
+        }
+        return own.isEmpty() ? null : own.get(0);
+    }
+
+    private boolean verifies(SignedNote note, SignedNote.Line line) {
+        byte[] signature = line.signature();
+        if (type == LOG) {
+            return Ed25519.verifies(publicKey, note.text().getBytes(UTF_8), signature);
+        }
+        long seconds = signature.length == Long.BYTES + SIGNATURE_LENGTH ? seconds(line) : -1;
+        return seconds >= 0
+                && seconds <= SECONDS_MAX
+                && Ed25519.verifies(
+                        publicKey,
+                        cosigned(seconds, note),
+                        Arrays.copyOfRange(signature, Long.BYTES, signature.length));
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof NoteKey key && key.published.equals(published);
+    }
+
+    @Override
+    public int hashCode() {
+        return published.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return published;
+    }
+}

@@ -1,5 +1,7 @@
 """The package's verifier, with the signatures of `cryptography`, against the project's test vectors."""
 
+import base64
+import hashlib
 import json
 import shutil
 import subprocess
@@ -8,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 import blockdb
 from blockdb import _verifier
@@ -41,6 +44,28 @@ def test_receipts_of_the_ledgers() -> None:
             entry = blockdb.verify_receipt(json.dumps(vector["receipt"]), keys, threshold=ledger["threshold"])
             assert (entry.deleted, entry.value is not None) == (vector["deleted"], vector["value_proved"])
             assert (entry.author or "", entry.sequence) == (vector["author"], vector["receipt"]["sequence"])
+
+
+def test_witnesses_and_a_stamp_can_be_demanded(tmp_path: Path) -> None:
+    ledger = VECTORS["ledgers"][0]
+    keys, receipt = [key["verifier_key"] for key in ledger["keys"]], dict(ledger["receipts"][0]["receipt"])
+    private = Ed25519PrivateKey.generate()
+    typed = b"\x04" + private.public_key().public_bytes_raw()
+    key_id = hashlib.sha256(b"w\n" + typed).digest()[:4]
+    witness = f"w+{key_id.hex()}+{base64.b64encode(typed).decode()}"
+    with pytest.raises(blockdb.UnprovedError, match="missing: w"):
+        blockdb.verify_receipt(json.dumps(receipt), keys, witnesses=witness)
+    with pytest.raises(ValueError, match="line 1 of the witness policy"):
+        blockdb.verify_receipt(json.dumps(receipt), keys, witnesses="quorum w")
+
+    signature = private.sign(b"cosignature/v1\ntime 0\n" + blockdb.Checkpoint(receipt["checkpoint"]).text.encode())
+    receipt["checkpoint"] += f"\u2014 w {base64.b64encode(key_id + bytes(8) + signature).decode()}\n"
+    policy, roots = tmp_path / "policy", tmp_path / "roots.pem"
+    policy.write_text(witness)
+    roots.write_text("-----BEGIN CERTIFICATE-----")
+    assert blockdb.verify_receipt(json.dumps(receipt), keys, witnesses=policy).sequence == receipt["sequence"]
+    with pytest.raises(blockdb.UnprovedError, match="no time stamp"):
+        blockdb.verify_receipt(json.dumps(receipt), keys, witnesses=policy, stamp_ca=roots)
 
 
 @pytest.mark.parametrize("group", ["refused_receipts", "crafted", "texts", "notes", "thresholds"])

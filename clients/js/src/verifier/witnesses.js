@@ -2,7 +2,7 @@
 
 import { equal, numberAt } from "./bytes.js";
 import { isSigned, parseNoteKey } from "./checkpoint.js";
-import { must, reading, Refused, Unreadable } from "./refused.js";
+import { must, Refused, reading, Unreadable } from "./refused.js";
 
 /**
  * @typedef {import("./checkpoint.js").Key} Key

@@ -172,6 +172,24 @@ class LedgerTreeTest {
         }
     }
 
+    @Test
+    void flippedByteNeverCausesAWrongTile() throws IOException {
+        MemoryFileSystem files = sevenHundred();
+        Path leaves = treeFiles(files).get(1);
+        files.corrupt(leaves, 300L * Hash.LENGTH + random.nextInt(Hash.LENGTH), 1);
+        try (Ledger ledger = fixture.open(files, 40_000)) {
+            assertEquals(
+                    fixture.blocks.subList(0, 256).stream()
+                            .map(block -> block.header().hash())
+                            .toList(),
+                    ledger.tree().subtrees(0, 0, 256));
+            assertEquals(List.of(ledger.tree().rootAt(256)), ledger.tree().subtrees(8, 0, 1));
+            CorruptionException found =
+                    assertThrows(CorruptionException.class, () -> ledger.tree().subtrees(0, 256, 256));
+            assertEquals("tree/height-00", found.file());
+        }
+    }
+
     private void checkDamaged(MemoryFileSystem files, Path path, int offset) throws IOException {
         String what = path + " @" + offset;
         List<CorruptionException> audited = audit(files);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.NoteSigner;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
 import io.blockdb.proof.SignedNote;
@@ -17,10 +18,15 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.testing.Directories;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -94,11 +100,57 @@ class WitnessedServerTest {
                 for (int i = 0; i < 5; i++) {
                     put(fork, "b" + i, "false");
                 }
+                await("an alarm", () -> fork.get("/health").body().contains("refuses to sign (422)"));
                 assertEquals(409, fork.get("/api/v1/receipt/b0?witnessed=true").status());
             }
             assertEquals(
                     last.root(),
                     Checkpoint.parse(witness.server().get(newest).body()).root());
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void onlyAValidCosignatureCounts() throws Exception {
+        NoteSigner witness = NoteSigner.ofWitness("w", new byte[NoteSigner.SEED_LENGTH]);
+        String ofAnotherNote = witness.cosign(
+                        SignedNote.parse("x\n1\n" + "A".repeat(43) + "=\n\n\u2014 x AAAAAAA=\n"), 1)
+                .toString();
+        AtomicReference<Map.Entry<Integer, String>> answer = new AtomicReference<>(Map.entry(500, "broken"));
+        var mock =
+                com.sun.net.httpserver.HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        mock.createContext("/", exchange -> {
+            try (exchange) {
+                Map.Entry<Integer, String> now = answer.get();
+                exchange.getRequestBody().readAllBytes();
+                exchange.sendResponseHeaders(now.getKey(), 0);
+                exchange.getResponseBody().write(now.getValue().getBytes(StandardCharsets.UTF_8));
+            }
+        });
+        mock.start();
+        Map<String, String> settings = Map.of(
+                "anchors.interval",
+                "100ms",
+                "anchors.witnesses",
+                witness.key() + " http://127.0.0.1:" + mock.getAddress().getPort(),
+                "anchors.submission_secret_file",
+                Files.writeString(directory.resolve("secret"), "s".repeat(32)).toString());
+        try (RunningServer log = new RunningServer(directory.resolve("log"), settings)) {
+            for (var each : Map.of(
+                            "has answered 500", Map.entry(500, "broken"),
+                            "to register blockdb/", Map.entry(403, ""),
+                            "409 without a size", Map.entry(409, "-1\n"),
+                            "checkpoint has no signature", Map.entry(200, ""),
+                            "has not signed with w+", Map.entry(200, "\u2014 x AAAAAAA=\n"),
+                            "is invalid", Map.entry(200, ofAnotherNote))
+                    .entrySet()) {
+                answer.set(each.getValue());
+                await(each.getKey(), () -> log.get("/health").body().contains(each.getKey()));
+            }
+            assertEquals(
+                    409, log.get("/api/v1/ledger/checkpoint?witnessed=true").status());
+        } finally {
+            mock.stop(0);
         }
     }
 

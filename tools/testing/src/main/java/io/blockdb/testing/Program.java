@@ -18,8 +18,12 @@ public enum Program {
     CURL("curl", List.of("curl"), "--version"),
     DPKG_DEB("dpkg", List.of("dpkg-deb"), "--version"),
     GIT("git", List.of("git"), "--version"),
-    /** Tests compile against the sources of the package golang-golang-x-mod-dev. */
-    GO("golang-go golang-golang-x-mod-dev", List.of("go"), "version"),
+    /** With the sources of sumdb. Debian's comes first, because its standard library is compiled already. */
+    GO(
+            "golang-go golang-golang-x-mod-dev",
+            List.of("/usr/bin/go", "go"),
+            "list",
+            "/usr/share/gocode/src/golang.org/x/mod/sumdb/note/note.go"),
     /** Debian 12 lacks it. conda-forge has it. */
     GRPCURL("", List.of("grpcurl"), "-version"),
     LINTIAN("lintian", List.of("lintian"), "--version"),

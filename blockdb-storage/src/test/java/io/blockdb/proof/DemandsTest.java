@@ -1,0 +1,255 @@
+package io.blockdb.proof;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.testing.Program;
+import io.blockdb.testing.StampAuthority;
+import io.blockdb.tls.PemFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The verifiers in Java, Python and JavaScript judge the same receipts under the same demands. */
+class DemandsTest {
+    private static final String PYTHON = """
+            import contextlib, io, sys, verify_receipt
+            key, *cases = sys.argv[1:]
+            for case in cases:
+                sys.argv = ["", "receipt", case + ".json", "--key", key, "--witnesses", case + ".policy"]
+                if case.endswith("stamp"):
+                    sys.argv += ["--stamp-ca", case + ".pem"]
+                with contextlib.redirect_stdout(io.StringIO()), contextlib.redirect_stderr(io.StringIO()):
+                    try:
+                        status = verify_receipt.main()
+                    except SystemExit as usage:
+                        status = usage.code
+                print(["valid", "refused", "bad policy", "unreadable"][status])
+            """;
+
+    private static final String JAVASCRIPT = """
+            import { readFileSync } from "node:fs";
+            import * as v from "./index.js";
+            globalThis.crypto ??= (await import("node:crypto")).webcrypto;
+            const [key, ...cases] = process.argv.slice(1);
+            for (const each of cases) {
+              const read = (ending) => readFileSync(each + ending, "utf8");
+              try {
+                const policy = await v.parsePolicy(read(".policy"));
+                const proved = await v.checkReceipt(v.savedJson(read(".json")), await v.parseSigners([[key]]), 1);
+                await v.checkWitnesses(proved.checkpoint, policy);
+                console.log(each.endsWith("stamp") && v.uncheckedStamp(proved.checkpoint).response[0] !== 48 ? "no DER" : "valid");
+              } catch (problem) {
+                console.log(problem instanceof v.Unreadable ? "bad policy" : problem instanceof v.Refused ? "refused" : problem);
+              }
+            }
+            """;
+
+    private static final NoteSigner A = witness("a.example", 1);
+    private static final NoteSigner B = witness("b.example/w", 2);
+    private static final NoteSigner C = witness("c.example", 3);
+    private static final String THREE =
+            "witness a " + A.key() + " https://a.example\n\twitness  b " + B.key() + "\r\nwitness c " + C.key() + "\n";
+
+    /** @param files the path of its files, without their endings */
+    private record Case(String files, String verdict) {
+        boolean stamped() {
+            return files.endsWith("stamp");
+        }
+    }
+
+    private static final List<Case> CASES = new ArrayList<>();
+
+    @TempDir
+    private static Path directory;
+
+    private static Receipt plain;
+    private static SignedNote note;
+    private static VerifierKey key;
+
+    private static NoteSigner witness(String name, int seed) {
+        byte[] bytes = new byte[NoteSigner.SEED_LENGTH];
+        Arrays.fill(bytes, (byte) seed);
+        return NoteSigner.ofWitness(name, bytes);
+    }
+
+    @BeforeAll
+    static void writeCases() throws Exception {
+        Checkpoint older;
+        try (BlockDb db = BlockDb.open(directory.resolve("db"), Options.defaults())) {
+            older = db.checkpoint();
+            db.put(new byte[] {'k'}, new byte[] {'v'});
+            plain = db.receipt(new byte[] {'k'});
+            note = SignedNote.parse(plain.checkpoint());
+            key = db.keys().get(0).key();
+        }
+        quorums(older.signedNote());
+        badPolicies();
+        try (StampAuthority authority = new StampAuthority(directory.resolve("authority"))) {
+            stamps(authority, older);
+        }
+    }
+
+    private static void quorums(SignedNote older) throws IOException {
+        SignedNote.Line a = A.cosign(note, 1);
+        SignedNote.Line b = B.cosign(note, 1_800_000_000);
+        SignedNote.Line c = C.cosign(note, 0);
+        add("valid", A.key() + " " + B.key() + " # both\n", receipt(a, b));
+        add("refused", A.key() + "\n" + B.key(), receipt(a, a, c));
+        add("refused", A.key().toString(), receipt());
+        add("valid", "quorum none", receipt());
+        String two = "\uFEFF# two of three\n" + THREE + "group g 2 a b c\nquorum g";
+        add("valid", two, receipt(a, c));
+        add("refused", two, receipt(b));
+        add("refused", two, receipt(a, b, C.cosign(older, 1)));
+        add("refused", two, receipt(a, b, C.cosign(note, Long.MAX_VALUE)));
+        add("refused", two, receipt(a, b, C.sign(note)));
+        byte[] backdated = b.signature().clone();
+        backdated[4]--;
+        add("refused", two, receipt(a, new SignedNote.Line(b.name(), b.keyId(), backdated)));
+        String nested = THREE + "group either any a b\ngroup g all either c\nquorum g";
+        add("valid", nested, receipt(b, c));
+        add("refused", nested, receipt(a, b));
+        add("valid", "log " + key + "\n" + THREE + "quorum a", receipt(a));
+        add("refused", "log " + NoteSigner.ofSubmissions(note.origin(), "x").key() + "\nquorum none", receipt(a));
+        add("valid", two, receipt(a, b).replace("\u2014", "?"));
+        add("valid", two, receipt(a, b).replace(" ", "\n"));
+    }
+
+    private static void badPolicies() throws IOException {
+        String receipt = receipt(A.cosign(note, 1));
+        for (String policy : List.of(
+                "",
+                "# nothing",
+                key.toString(),
+                A.key() + "\n" + witness("another", 1).key(),
+                A.key().toString().replace("a.example", "b.example"),
+                THREE,
+                THREE + "quorum d",
+                THREE + "quorum a\nquorum none",
+                THREE + "group g 0 a\nquorum g",
+                THREE + "group g 2 a\nquorum g",
+                THREE + "group g 2 a a\nquorum g",
+                THREE + "group h any a\ngroup g 2 a h\nquorum g",
+                THREE + "group g any g\nquorum g",
+                THREE + "group none any a\nquorum none",
+                THREE + "group a any b\nquorum a",
+                THREE + "quorum a\nwitness",
+                THREE + "quorum a\nwitnesses b")) {
+            add("bad policy", policy, receipt);
+        }
+    }
+
+    private static void stamps(StampAuthority authority, Checkpoint older) throws Exception {
+        String signer = "-signer tsa.pem -inkey tsa.key -chain middle.pem";
+        byte[] good = authority.reply(TimeStamp.request(Checkpoint.parse(note.toString()), 1), signer);
+        byte[] forged = good.clone();
+        forged[forged.length - 1] ^= 1;
+        authority.certify("stranger", "", StampAuthority.NEW_KEY, "basicConstraints=critical,CA:true");
+        String stamped = receipt(A.cosign(note, 1), Demands.stampLine(good));
+        Path root = authority.root();
+        addStamp("valid", stamped, root);
+        addStamp("valid", stamped.replace("\u2014", "?").replace(" A", "\nA"), root);
+        addStamp("refused", stamped, root.resolveSibling("stranger.pem"));
+        addStamp("refused", receipt(), root);
+        for (byte[] bad : List.of(forged, authority.reply(TimeStamp.request(older, 1), signer), new byte[] {48, 0})) {
+            addStamp("refused", receipt(Demands.stampLine(bad)), root);
+        }
+    }
+
+    private static String receipt(SignedNote.Line... lines) {
+        String last = note.signatures().get(0).toString().strip();
+        String more = String.join(
+                "",
+                Arrays.stream(lines)
+                        .map(line -> "\\n" + line.toString().strip())
+                        .toList());
+        return plain.toJson().replace(last, last + more);
+    }
+
+    private static void add(String verdict, String policy, String receipt) throws IOException {
+        write(new Case(directory + "/" + CASES.size(), verdict), policy, receipt);
+    }
+
+    private static void addStamp(String verdict, String receipt, Path roots) throws IOException {
+        Case added = new Case(directory + "/" + CASES.size() + "stamp", verdict);
+        write(added, "quorum none", receipt);
+        Files.copy(roots, Path.of(added.files + ".pem"));
+    }
+
+    private static void write(Case added, String policy, String receipt) throws IOException {
+        Files.writeString(Path.of(added.files + ".policy"), policy);
+        Files.writeString(Path.of(added.files + ".json"), receipt);
+        CASES.add(added);
+    }
+
+    @Test
+    void inJava() throws Exception {
+        for (Case each : CASES) {
+            Receipt receipt = Receipt.parse(SavedText.json(Files.readString(Path.of(each.files + ".json"))));
+            // A verifier that demands nothing accepts them all.
+            Checkpoint checkpoint =
+                    ReceiptVerifier.verify(receipt, List.of(Signer.of(key)), 1).checkpoint();
+            assertEquals(each.verdict, verdict(each, checkpoint), each.files);
+        }
+    }
+
+    private static String verdict(Case judged, Checkpoint checkpoint) throws IOException {
+        try {
+            Demands demands = Demands.NONE.withWitnesses(
+                    WitnessPolicy.parse(Files.readString(Path.of(judged.files + ".policy"))));
+            if (judged.stamped()) {
+                demands = demands.withStamp(
+                        PemFile.read(Path.of(judged.files + ".pem")).certificates());
+            }
+            assertEquals(judged.stamped(), demands.verify(checkpoint).stampedAt() != null);
+            return "valid";
+        } catch (MalformedException e) {
+            return "bad policy";
+        } catch (ProofException e) {
+            assertEquals(judged.stamped() ? ProofException.Step.STAMP : ProofException.Step.WITNESSES, e.step());
+            return "refused";
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void inPython() throws Exception {
+        assertVerdicts(CASES, "../tools", Program.PYTHON.require(), "-B", "-c", PYTHON);
+    }
+
+    /** It does not check stamps. */
+    @Test
+    @Tag("full")
+    void inJavaScript() throws Exception {
+        List<Case> cases = CASES.stream()
+                .filter(each -> !each.stamped() || each.verdict.equals("valid"))
+                .toList();
+        assertVerdicts(
+                cases, "../clients/js/src/verifier", Program.NODE.require(), "--input-type=module", "-e", JAVASCRIPT);
+    }
+
+    private static void assertVerdicts(List<Case> cases, String sources, String... program) throws Exception {
+        List<String> command = new ArrayList<>(List.of(program));
+        command.add(key.toString());
+        cases.forEach(each -> command.add(each.files));
+        Process process = new ProcessBuilder(command)
+                .directory(Path.of(sources).toFile())
+                .redirectErrorStream(true)
+                .start();
+        List<String> printed = new String(process.getInputStream().readAllBytes(), UTF_8)
+                .lines()
+                .toList();
+        assertEquals(cases.stream().map(Case::verdict).toList(), printed);
+        assertEquals(0, process.waitFor());
+    }
+}

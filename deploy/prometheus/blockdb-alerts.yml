@@ -29,6 +29,24 @@ groups:
           summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }} knows no leader of its cluster"
           description: "A majority of the members must be up and reach each other. Until then there are no writes and no current reads."
 
+      - alert: BlockDBAnchorInconsistent
+        expr: blockdb_anchor_inconsistent == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: anchor {{ $labels.anchor }} knows another history"
+          description: "The ledger was changed, or an older copy was restored. Run 'blockdb-cli audit', and see docs/anchors.md."
+
+      # Keep the limit well above anchors.interval.
+      - alert: BlockDBAnchorLate
+        expr: blockdb_anchor_age_seconds > 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }}{{ with $labels.shard }} (shard {{ . }}){{ end }}: anchor {{ $labels.anchor }} is more than an hour behind"
+          description: "A change of the newer blocks would go unnoticed. GET /health gives the cause."
+
       - alert: BlockDBMemberLags
         expr: blockdb_cluster_lag_seconds > 60
         for: 5m

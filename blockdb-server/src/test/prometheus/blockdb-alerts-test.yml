@@ -139,6 +139,31 @@ tests:
               summary: "a (shard 2): a verification found damage"
               description: "Run blockdb-cli verify. docs/verify.md describes how to repair damage."
 
+  - name: a bucket falls behind, and a witness refuses
+    interval: 1m
+    input_series:
+      - series: blockdb_anchor_age_seconds{job="blockdb", instance="a", anchor="bucket"}
+        values: 0+60x90
+      - series: blockdb_anchor_inconsistent{job="blockdb", instance="a", anchor="w", shard="2"}
+        values: 0+0x9 1
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BlockDBAnchorInconsistent}
+      - eval_time: 10m
+        alertname: BlockDBAnchorInconsistent
+        exp_alerts:
+          - exp_labels: {severity: critical, job: blockdb, instance: a, anchor: w, shard: "2"}
+            exp_annotations:
+              summary: "a (shard 2): anchor w knows another history"
+              description: "The ledger was changed, or an older copy was restored. Run 'blockdb-cli audit', and see docs/anchors.md."
+      - {eval_time: 60m, alertname: BlockDBAnchorLate}
+      - eval_time: 75m
+        alertname: BlockDBAnchorLate
+        exp_alerts:
+          - exp_labels: {severity: warning, job: blockdb, instance: a, anchor: bucket}
+            exp_annotations:
+              summary: "a: anchor bucket is more than an hour behind"
+              description: "A change of the newer blocks would go unnoticed. GET /health gives the cause."
+
   - name: node2 restarts quickly, node3 stays behind, and its watchdog acts
     interval: 1m
     input_series:

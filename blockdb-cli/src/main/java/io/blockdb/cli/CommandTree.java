@@ -26,6 +26,7 @@ import io.blockdb.cli.frame.ServerSettings;
 import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.PathText;
+import io.blockdb.cli.proofs.AuditCommand;
 import io.blockdb.cli.proofs.CheckConsistencyCommand;
 import io.blockdb.cli.proofs.CheckExportCommand;
 import io.blockdb.cli.proofs.CheckReceiptCommand;
@@ -68,6 +69,7 @@ public final class CommandTree {
                 "Ledger and proofs",
                 List.of(
                         "verify",
+                        "audit",
                         "receipt",
                         "check-receipt",
                         "checkpoint",
@@ -165,6 +167,8 @@ public final class CommandTree {
                 return new TxCommand();
             case "verify":
                 return new VerifyCommand();
+            case "audit":
+                return new AuditCommand();
             case "receipt":
                 return new ReceiptCommand();
             case "checkpoint":

@@ -43,6 +43,8 @@ class ArchitectureTest {
                 "io.blockdb.cli..",
                 "io.blockdb.db",
                 "io.blockdb.service",
+                "io.blockdb.anchors",
+                "io.blockdb.bucket",
                 "io.blockdb.tls",
                 "io.blockdb.input",
                 "io.blockdb.access",

@@ -30,6 +30,7 @@ class ArchitectureTest {
                 "javax.net.ssl..",
                 "io.blockdb.client..",
                 "io.blockdb.proof",
+                "io.blockdb.anchors",
                 "io.blockdb.base",
                 "io.blockdb.access",
                 "io.blockdb.service",

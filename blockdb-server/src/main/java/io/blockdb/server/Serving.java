@@ -83,8 +83,9 @@ record Serving(
                         () -> expiry(shown.get()));
             }
             Anchors anchors = new Anchors(config, node, environment, List.of());
+            anchors.bindTo(metrics, warnings);
             Gate gate = new Gate(config.auth(), node, Clocks.steady(), clock);
-            Monitoring monitoring = new Monitoring(metrics, warnings, Version.number(), System.nanoTime());
+            Monitoring monitoring = new Monitoring(metrics, warnings, anchors, Version.number(), System.nanoTime());
             OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
             Ledgers ledgers =
                     Ledgers.of(node, clock, warnings, config.database().backupDir());

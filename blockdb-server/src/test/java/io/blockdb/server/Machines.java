@@ -27,6 +27,9 @@ final class Machines implements AutoCloseable {
 
     final List<Machine> members = new CopyOnWriteArrayList<>();
 
+    /** The settings of machines that start from now on. */
+    final Map<String, String> settings = new HashMap<>(SMALL);
+
     private final Path root;
     private final int shards;
     private final boolean wired;
@@ -64,11 +67,11 @@ final class Machines implements AutoCloseable {
 
     /** Starts a machine with the list of all members. */
     void start(Machine machine) throws IOException {
-        Map<String, String> settings = new HashMap<>(SMALL);
-        settings.put("cluster.node_id", machine.name);
-        settings.put("cluster.peers", members.stream().map(Machine::entry).collect(Collectors.joining(",")));
-        settings.put("cluster.shards", Integer.toString(shards));
-        machine.start(settings);
+        Map<String, String> own = new HashMap<>(settings);
+        own.put("cluster.node_id", machine.name);
+        own.put("cluster.peers", members.stream().map(Machine::entry).collect(Collectors.joining(",")));
+        own.put("cluster.shards", Integer.toString(shards));
+        machine.start(own);
     }
 
     Machine otherThan(Machine machine) {

@@ -1,18 +1,20 @@
 package io.blockdb.server.anchors;
 
+import io.blockdb.anchors.Acceptance;
 import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.anchors.Anchored;
 import io.blockdb.base.LedgerId;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.server.anchors.Delivery.Trouble;
 import io.blockdb.server.node.ClusterRole;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.UnavailableException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +35,7 @@ final class AnchoredLedger {
     private final Path dataDirectory;
     private final long intervalNanos;
     private final List<Delivery> deliveries;
+    private final Following following;
 
     private volatile @Nullable AnchorFiles files;
     private volatile List<Anchored> newest = List.of();
@@ -55,12 +58,13 @@ final class AnchoredLedger {
         this.environment = environment;
         this.dataDirectory = dataDirectory;
         this.intervalNanos = interval.toNanos();
+        this.following = new Following(node, shard, interval);
         this.deliveries = anchors.stream()
                 .map(anchor -> new Delivery(anchor, this, interval))
                 .toList();
     }
 
-    /** Offers a new checkpoint if it is time, and if this server leads the ledger. */
+    /** Offers a new checkpoint if it is time. A member that does not lead asks the leader what it has sent. */
     void look() {
         try {
             long blocks = Submission.blocks(replica);
@@ -74,6 +78,7 @@ final class AnchoredLedger {
             if (role != null && !role.leads()) {
                 offered = null;
                 trouble = Trouble.NONE;
+                follow();
             } else {
                 offer(blocks);
             }
@@ -111,6 +116,53 @@ final class AnchoredLedger {
         }
         trouble = Trouble.NONE;
         offered = checkpoint;
+    }
+
+    private void follow() throws IOException {
+        LeadersNews news = following.poll(replica.leaderId());
+        if (news == null) {
+            return;
+        }
+        for (Anchored stamp : news.stamps()) {
+            keepStamp(stamp);
+        }
+        for (Anchored each : news.newest()) {
+            if (!each.acceptances().stream().allMatch(acceptance -> has(acceptance, each.size()))) {
+                add(each);
+            }
+        }
+        following.stored(news);
+        deliveries.forEach(each -> each.follow(news.troubles().getOrDefault(each.anchor.name(), Trouble.NONE)));
+    }
+
+    /** Whether an acceptance is stored, or a newer one of its anchor. */
+    private boolean has(Acceptance acceptance, long size) {
+        return newest.stream()
+                .anyMatch(own -> own.size() > size
+                        ? own.by(acceptance.anchor()) != null
+                        : own.acceptances().contains(acceptance));
+    }
+
+    /** Answers a member that has the stamps of up to {@code after} blocks. */
+    LeadersNews news(long after) throws IOException {
+        List<Anchored> known = newest;
+        long stamped = known.stream()
+                .filter(each -> !each.of(Acceptance.Kind.STAMP).isEmpty())
+                .mapToLong(Anchored::size)
+                .max()
+                .orElse(0);
+        List<Anchored> stamps = stamped > after ? files().stamps(after, Anchors.STAMPS_OF_PAGE) : List.of();
+        boolean more = stamps.size() == Anchors.STAMPS_OF_PAGE;
+        Map<String, Trouble> troubles = new HashMap<>();
+        deliveries.forEach(each -> troubles.put(each.anchor.name(), each.trouble(trouble)));
+        return new LeadersNews(
+                troubles, known, stamps, more ? stamps.get(stamps.size() - 1).size() : stamped);
+    }
+
+    private synchronized void keepStamp(Anchored stamp) throws IOException {
+        if (!closed) {
+            files().keepStamp(stamp);
+        }
     }
 
     private synchronized void reload() throws IOException {

@@ -2,14 +2,22 @@ package io.blockdb.server.anchors;
 
 import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.anchors.Anchored;
+import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Buckets;
 import io.blockdb.io.Environment;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
+import io.blockdb.service.Task;
+import io.blockdb.tls.PemFile;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -19,6 +27,9 @@ import java.util.stream.IntStream;
  * <p>Threading: any thread.
  */
 public final class Anchors implements AutoCloseable {
+    /** How many stamps one answer has. */
+    public static final int STAMPS_OF_PAGE = 20;
+
     /** How often a thread looks for work. That costs no request. */
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -34,7 +45,7 @@ public final class Anchors implements AutoCloseable {
      * @throws IOException if a setting names a file that cannot be used
      */
     public Anchors(ServerConfig config, Node node, Environment environment, List<Anchor> further) throws IOException {
-        List<Anchor> anchors = new ArrayList<>(configured(config.anchors()));
+        List<Anchor> anchors = new ArrayList<>(configured(config.anchors(), environment));
         anchors.addAll(further);
         Duration interval = config.anchors().interval();
         this.lookNanos = Math.min(LOOK_NANOS, interval.toNanos());
@@ -42,6 +53,7 @@ public final class Anchors implements AutoCloseable {
                 .mapToObj(shard -> new AnchoredLedger(
                         shard, node, environment, config.database().dataDir(), interval, anchors))
                 .toList();
+        node.answerAbout(LeadersNews.TOPIC, this::answerMember);
         if (!anchors.isEmpty()) {
             repeat(
                     "blockdb-anchors",
@@ -56,12 +68,27 @@ public final class Anchors implements AutoCloseable {
         }
     }
 
-    private static List<Anchor> configured(ServerConfig.Anchors settings) {
+    private static List<Anchor> configured(ServerConfig.Anchors settings, Environment environment) throws IOException {
         List<Anchor> anchors = new ArrayList<>();
+        String url = settings.bucket();
+        if (url != null) {
+            Bucket bucket = Buckets.open(url, System.getenv());
+            anchors.add(new LockedBucket(bucket, url, settings.bucketLock(), environment.clock()));
+        }
+        if (settings.stampUrl() != null && settings.stampCa() != null) {
+            anchors.add(new Stamps(
+                    settings.stampUrl(), PemFile.read(settings.stampCa()).certificates()));
+        }
         if (settings.webhook() != null) {
             anchors.add(new WebHook(settings.webhook(), settings.webhookToken()));
         }
         return anchors;
+    }
+
+    private CompletableFuture<byte[]> answerMember(byte[] bytes) {
+        return CompletableFuture.supplyAsync(() -> LeadersNews.Question.decode(bytes))
+                .thenComposeAsync(question -> Task.now(() ->
+                        ledgers.get(question.shard()).news(question.after()).encode()));
     }
 
     private void repeat(String name, List<Runnable> steps) {
@@ -84,6 +111,28 @@ public final class Anchors implements AutoCloseable {
     /** Begins to send, as soon as a ledger is open. */
     public void start() {
         threads.forEach(Thread::start);
+    }
+
+    /** Shows the state of the anchors as metrics and warnings. */
+    public void bindTo(Metrics metrics, Warnings warnings) {
+        new AnchorFigures(this, ledgers.size() > 1).bindTo(metrics);
+        warnings.derive(
+                "anchor",
+                () -> describe(each -> !each.alarm() && !each.problem().isEmpty(), "is failing"));
+    }
+
+    /** Says which anchor knows another history; empty if none does. */
+    public String alarm() {
+        return describe(AnchorStatus::alarm, "knows another history");
+    }
+
+    private String describe(Predicate<AnchorStatus> which, String what) {
+        return status().stream()
+                .filter(which)
+                .findFirst()
+                .map(each -> "anchor " + each.name() + (ledgers.size() > 1 ? " of shard " + each.shard() : "") + " "
+                        + what + ": " + each.problem())
+                .orElse("");
     }
 
     /** Each anchor with each ledger that this server holds. */

@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.anchors.Acceptance;
 import io.blockdb.anchors.Anchored;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.server.config.FileFailure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,15 +25,6 @@ final class Delivery {
     private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
     private static final long FIRST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Why an anchor lacks a checkpoint. */
-    record Trouble(String problem, boolean alarm) {
-        static final Trouble NONE = new Trouble("", false);
-
-        static Trouble of(Throwable failure) {
-            return new Trouble(Post.plain(FileFailure.text(failure)), failure instanceof InconsistentException);
-        }
-    }
-
     final Anchor anchor;
     private final AnchoredLedger ledger;
     private final String address;
@@ -47,7 +38,10 @@ final class Delivery {
     Delivery(Anchor anchor, AnchoredLedger ledger, Duration interval) {
         this.anchor = anchor;
         this.ledger = ledger;
-        this.address = Post.sha256(anchor.address().getBytes(UTF_8)).substring(0, 16);
+        this.address = UUID.nameUUIDFromBytes(anchor.address().getBytes(UTF_8))
+                .toString()
+                .replace("-", "")
+                .substring(0, 16);
         this.longestPause = interval.toNanos();
     }
 
@@ -110,8 +104,10 @@ final class Delivery {
         }
     }
 
-    Trouble trouble() {
-        return trouble;
+    /** @param ofLedger what keeps all anchors from getting a checkpoint */
+    Trouble trouble(Trouble ofLedger) {
+        Trouble own = trouble;
+        return own.alarm() || ofLedger.problem().isEmpty() ? own : ofLedger;
     }
 
     /** Takes over what the leader has found. */
@@ -119,12 +115,10 @@ final class Delivery {
         trouble = ofLeader;
     }
 
-    /** @param ofLedger what keeps all anchors from getting a checkpoint */
     AnchorStatus status(int shard, Trouble ofLedger) {
         Anchored accepted = accepted();
         long blocks = accepted == null ? 0 : accepted.size();
-        Trouble own = trouble;
-        Trouble shown = own.alarm() || ofLedger.problem().isEmpty() ? own : ofLedger;
+        Trouble shown = trouble(ofLedger);
         return new AnchorStatus(
                 shard,
                 anchor.name(),

@@ -9,9 +9,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -27,7 +24,6 @@ import java.util.concurrent.TimeoutException;
 public final class Post {
     private static final int ANSWER_MAX = 64 << 10;
     private static final int PATIENCE_SECONDS = 15;
-    private static final int TEXT_MAX = 400;
 
     private final URI address;
     private final HttpClient client = HttpClient.newBuilder()
@@ -84,20 +80,6 @@ public final class Post {
      * @param body at most 64 KB
      */
     public record Answer(int status, byte[] body) {}
-
-    /** A text that may come from outside, as one short line. */
-    static String plain(String text) {
-        String line = text.replaceAll("\\p{C}", " ");
-        return line.length() <= TEXT_MAX ? line : line.substring(0, TEXT_MAX) + "...";
-    }
-
-    static String sha256(byte[] bytes) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
-        } catch (NoSuchAlgorithmException e) {
-            throw new AssertionError("every JDK has SHA-256", e);
-        }
-    }
 
     @Override
     public String toString() {

@@ -38,9 +38,7 @@ public record Submission(int shard, Node ledger, Checkpoint checkpoint, long acc
      * @throws InconsistentException if it has another one
      */
     public void requireContinues(Checkpoint other) throws IOException {
-        BlockDb db = holding(ledger, other.treeSize());
-        Checkpoint own = other.treeSize() <= checkpoint.treeSize() ? checkpoint : db.checkpoint();
-        if (!db.consistency(other.treeSize(), own.treeSize()).proves(other.root(), own.root())) {
+        if (!holding(ledger, other.treeSize()).engine().rootAt(other.treeSize()).equals(other.root())) {
             throw new InconsistentException("it has a checkpoint of " + other.treeSize()
                     + " blocks, and the ledger's first blocks have another root");
         }

@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.bucket.Buckets;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ final class AnchorSettings {
     static final Setting<String> BUCKET = new Setting<>(
             SECTION,
             "bucket",
-            Kinds.text("s3://BUCKET/PREFIX, or \"\"", url -> url.isEmpty() || url.matches("s3://[^/@\\s]+(/.*)?")),
+            Kinds.text("s3://BUCKET/PREFIX, or \"\"", url -> url.isEmpty() || isBucket(url)),
             "",
             "A bucket with Object Lock, as s3://BUCKET/PREFIX. Credentials come from the usual variables and files of AWS.");
     static final Setting<Duration> BUCKET_LOCK = new Setting<>(
@@ -52,6 +53,15 @@ final class AnchorSettings {
             List.of(INTERVAL, BUCKET, BUCKET_LOCK, STAMP_URL, STAMP_CA, WEBHOOK, WEBHOOK_TOKEN);
 
     private AnchorSettings() {}
+
+    private static boolean isBucket(String url) {
+        try {
+            Buckets.check(url);
+            return Buckets.isUrl(url);
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
 
     private static Kind<String> webAddress() {
         return Kinds.text(

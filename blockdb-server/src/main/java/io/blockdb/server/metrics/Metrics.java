@@ -17,12 +17,15 @@ import io.prometheus.metrics.core.metrics.Info;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.prometheus.metrics.model.snapshots.Labels;
 import java.lang.management.ManagementFactory;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,6 +115,23 @@ public final class Metrics implements AutoCloseable {
                                 .value(value.getAsDouble())
                                 .build())
                         .build());
+    }
+
+    /**
+     * Adds a metric with several series.
+     *
+     * @param series provides the value for each set of labels at each scrape
+     */
+    public void gauges(String name, String help, Supplier<Map<Map<String, String>, Double>> series) {
+        registry.getPrometheusRegistry().register(() -> {
+            GaugeSnapshot.Builder family = GaugeSnapshot.builder().name(name).help(help);
+            series.get()
+                    .forEach((labels, value) -> family.dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
+                            .labels(Labels.of(List.copyOf(labels.keySet()), List.copyOf(labels.values())))
+                            .value(value)
+                            .build()));
+            return family.build();
+        });
     }
 
     /**

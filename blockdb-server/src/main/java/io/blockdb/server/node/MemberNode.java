@@ -10,9 +10,12 @@ import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
 import java.net.BindException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -35,6 +38,7 @@ public final class MemberNode extends ReplicaNode {
     private volatile @Nullable RaftMember member;
     private volatile String waitingFor = "the database is being opened";
     private volatile boolean stopped;
+    private final Map<String, Function<byte[], CompletableFuture<byte[]>>> topics = new ConcurrentHashMap<>();
     private volatile Function<byte[], CompletableFuture<byte[]>> answers =
             question -> CompletableFuture.failedFuture(new UnavailableException("this server is starting"));
 
@@ -62,7 +66,7 @@ public final class MemberNode extends ReplicaNode {
         try {
             MemberConfig settings = settings();
             RaftMember started = startMember(settings);
-            started.answerWith(question -> answers.apply(question));
+            started.answerWith(this::answer);
             member = started;
             for (String reason = started.waitingFor(); !reason.isEmpty(); reason = started.waitingFor()) {
                 if (stopped) {
@@ -201,6 +205,21 @@ public final class MemberNode extends ReplicaNode {
     @Override
     public void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {
         answers = handler;
+    }
+
+    @Override
+    public void answerAbout(String topic, Function<byte[], CompletableFuture<byte[]>> handler) {
+        topics.put(topic, handler);
+    }
+
+    private CompletableFuture<byte[]> answer(byte[] question) {
+        for (Map.Entry<String, Function<byte[], CompletableFuture<byte[]>>> topic : topics.entrySet()) {
+            int length = Math.min(question.length, topic.getKey().length());
+            if (new String(question, 0, length, StandardCharsets.US_ASCII).equals(topic.getKey())) {
+                return topic.getValue().apply(question);
+            }
+        }
+        return answers.apply(question);
     }
 
     /** A change of the members. */

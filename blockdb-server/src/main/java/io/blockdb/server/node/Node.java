@@ -144,6 +144,9 @@ public interface Node extends Replica, AutoCloseable {
     /** Sets what answers the questions of other nodes. */
     default void answerWith(Function<byte[], CompletableFuture<byte[]>> answers) {}
 
+    /** Sets what answers the questions that begin with a topic, in place of {@link #answerWith}. */
+    default void answerAbout(String topic, Function<byte[], CompletableFuture<byte[]>> answers) {}
+
     /** The shards of this node's cluster, or null if it has one ledger. With shards, {@link #database} is shard 0. */
     default @Nullable NodeShards shards() {
         return null;

@@ -135,6 +135,7 @@ class AuthTest {
         expected.put("GET /api/v1/ledger/checkpoints", ".nrwaAp");
         expected.put("GET /api/v1/tx/0/receipt", ".nrwaAp");
         expected.put("GET /api/v1/ledger/consistency?from=1", ".nrwaAp");
+        expected.put("GET /api/v1/ledger/anchors", ".nrwaAp");
         expected.put("GET /api/v1/ledger/keys", ".nrwaAp");
         expected.put("GET /api/v1/ledger/blocks", "....aA.");
         expected.put("GET /api/v1/ledger/blocks/0", "....aA.");

@@ -1,6 +1,8 @@
 package io.blockdb.server.http;
 
 import io.blockdb.db.Timings;
+import io.blockdb.io.Environment;
+import io.blockdb.server.anchors.Anchors;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
@@ -36,7 +38,7 @@ final class FaultyServer implements AutoCloseable {
     private boolean closed;
 
     /** Starts to listen without waiting for the database to open. */
-    FaultyServer(FaultyDisk disk, Path directory, Map<String, String> settings, List<Route> more) {
+    FaultyServer(FaultyDisk disk, Path directory, Map<String, String> settings, List<Route> more) throws IOException {
         this.disk = disk;
         ServerConfig config = ServerConfig.of(settings);
         Timings timings = new Timings();
@@ -63,7 +65,12 @@ final class FaultyServer implements AutoCloseable {
                                 warnings,
                                 config.database().backupDir()),
                         Traffic.of(config, metrics),
-                        new Monitoring(metrics, warnings, "1.2.3", System.nanoTime()),
+                        new Monitoring(
+                                metrics,
+                                warnings,
+                                new Anchors(config, node, Environment.system(), List.of()),
+                                "1.2.3",
+                                System.nanoTime()),
                         InstantSource.system())
                 .server(null, more, null)
                 .start();

@@ -239,6 +239,7 @@ class OpenApiAnswersTest {
         ask("checkpoint").expect(200);
         ask("checkpoint").with("at_least", 1_000_000).expect(404);
         ask("consistency").expect(200);
+        ask("anchors").expect(200);
         ask("keys").expect(200);
         ask("rotateKey").expect(200);
         ask("keys").header("Accept: application/json").expect(200);

@@ -86,6 +86,7 @@ class RightsTest {
                     rows(KNOWN, "GET /api/v1/tables", "GET /api/v1/indexes", "POST /api/v1/auth/logout"),
                     rows(KNOWN, "GET /api/v1/ledger/checkpoint", "GET /api/v1/ledger/checkpoints"),
                     rows(KNOWN, "GET /api/v1/ledger/consistency?from=1", "GET /api/v1/ledger/keys"),
+                    rows(KNOWN, "GET /api/v1/ledger/anchors"),
                     rows(KNOWN, "POST /api/v1/tx", "GET /api/v1/tx/{tx_id}"),
                     rows(KNOWN, "POST /api/v1/tx/{tx_id}/commit", "POST /api/v1/tx/{tx_id}/rollback"),
                     rows(READS, "GET /api/v1/get/<key>?table=t", "GET /api/v1/history/<key>?table=t"),

@@ -2,7 +2,9 @@ package io.blockdb.server.http;
 
 import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
+import io.blockdb.io.Environment;
 import io.blockdb.ledger.DiskFullException;
+import io.blockdb.server.anchors.Anchors;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.DatabaseSource;
 import io.blockdb.server.feed.Feed;
@@ -136,7 +138,12 @@ public final class TrialServer implements AutoCloseable {
         Warnings warnings = new Warnings();
         metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
         feed = new Feed(new DatabaseSource(failing), FeedLimits.of(config.limits()));
-        Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
+        Monitoring monitoring = new Monitoring(
+                metrics,
+                warnings,
+                new Anchors(config, failing, Environment.system(), List.of()),
+                "1.2.3",
+                System.nanoTime());
 
         transactions = new OpenTransactions(failing, config.limits(), memory);
         Ledgers ledgers = Ledgers.of(failing, clock, warnings, config.database().backupDir());

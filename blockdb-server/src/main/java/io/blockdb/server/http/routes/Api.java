@@ -83,6 +83,7 @@ public record Api(
                         new TableRoutes(targets, reading, writes).routes(),
                         new IndexResource(targets, reading, ledgers.reports()).routes(),
                         new LedgerResource(targets, reading, ledgers.proofs()).routes(),
+                        new AnchorResource(targets, monitoring.anchors()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),

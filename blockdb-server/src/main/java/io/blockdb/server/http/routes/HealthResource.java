@@ -59,7 +59,7 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports) {
     private void health(Context ctx) {
         Survey survey = reports.survey(monitoring.metrics().stats(), SHARD_PATIENCE);
         Stats stats = survey.stats();
-        NodeStatus status = withSigning(node.status(), stats);
+        NodeStatus status = withAlarm(withSigning(node.status(), stats));
         boolean serving = status.readable() && stats != null;
         ctx.status(serving ? 200 : 503);
         if (!serving) {
@@ -77,6 +77,7 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports) {
             json.writeBooleanField("integrity_verified", survey.verified());
             json.writeStringField("integrity", survey.integrity());
             ClockHealth.write(json, Clocks.now(stats == null ? 0 : stats.headTimestamp()));
+            AnchorResource.health(json, monitoring.anchors().status());
             json.writeArrayFieldStart("warnings");
             for (String warning : monitoring.warnings().active(stats).values()) {
                 json.writeString(warning);
@@ -97,6 +98,12 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports) {
     private static NodeStatus withSigning(NodeStatus status, @Nullable Stats stats) {
         String problem = stats == null ? null : stats.signingProblem();
         return problem != null && status.healthy() ? new NodeStatus(status.state(), problem) : status;
+    }
+
+    /** A server is not healthy while an anchor knows another history. */
+    private NodeStatus withAlarm(NodeStatus status) {
+        String alarm = monitoring.anchors().alarm();
+        return alarm.isEmpty() || !status.healthy() ? status : new NodeStatus(status.state(), alarm);
     }
 
     private static String state(NodeStatus status) {

@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.server.anchors.Anchors;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
 import java.time.Duration;
@@ -9,10 +10,11 @@ import java.time.Duration;
  *
  * @param metrics counts requests
  * @param warnings the current warnings
+ * @param anchors the anchors
  * @param version the server's version
  * @param startedNanos when the server started, by {@link System#nanoTime}
  */
-public record Monitoring(Metrics metrics, Warnings warnings, String version, long startedNanos) {
+public record Monitoring(Metrics metrics, Warnings warnings, Anchors anchors, String version, long startedNanos) {
     /** How long the server has been running. */
     Duration uptime() {
         return Duration.ofNanos(System.nanoTime() - startedNanos);

@@ -1,0 +1,105 @@
+package io.blockdb.anchors;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.bucket.Bucket;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The checkpoints in a bucket with Object Lock.
+ *
+ * <pre>
+ *   LEDGER/SIZE-ID.note   a signed checkpoint. The id follows from its bytes, because signatures vary
+ *   lock-tests/ID         what a server has tried to delete
+ * </pre>
+ *
+ * <p>Threading: any thread.
+ *
+ * @param bucket where they are
+ */
+public record AnchorBucket(Bucket bucket) {
+    private static final int NOTE_MAX = 1 << 20;
+    private static final int PAGE = 1000;
+    private static final Pattern NAME = Pattern.compile("[0-9a-f]+/[0-9]{16}-[0-9a-f-]{36}\\.note");
+
+    /** Locks an object and tries to delete it, because some servers accept a lock and ignore it. */
+    public void testLock(Instant now) throws IOException {
+        String name = "lock-tests/" + UUID.randomUUID();
+        byte[] content = "BlockDB has tested whether this object can be deleted.\n".getBytes(UTF_8);
+        try {
+            boolean unused = bucket.put(name, content, now.plus(Duration.ofDays(1)));
+        } catch (Bucket.RefusedException e) {
+            throw new IOException(
+                    "the bucket refuses a locked object. Does it have Object Lock, and may this user lock? "
+                            + e.getMessage(),
+                    e);
+        }
+        try {
+            bucket.delete(name);
+        } catch (Bucket.RefusedException expected) {
+            // A user who may not list is refused before anything was tried.
+            bucket.versions(name, version -> {});
+            if (bucket.get(name, content.length) != null) {
+                return;
+            }
+        }
+        throw new IOException(
+                bucket.url() + " has deleted a locked object, so it protects nothing. Use a server with Object Lock");
+    }
+
+    /** Stores a checkpoint. Storing it again changes nothing. */
+    public void put(Checkpoint checkpoint, Instant lockedUntil) throws IOException {
+        byte[] note = checkpoint.note().getBytes(UTF_8);
+        String name = checkpoint.origin().ledgerId() + "/" + AnchorFiles.name(checkpoint.treeSize()) + "-"
+                + UUID.nameUUIDFromBytes(note) + ".note";
+        if (!bucket.put(name, note, lockedUntil)) {
+            throw new IOException(bucket.url() + "/" + name + " exists, and has other content than its name says");
+        }
+    }
+
+    /** The largest checkpoint that is not hidden and has at least {@code size} blocks, or null. */
+    public @Nullable Checkpoint largest(LedgerId ledger, long size) throws IOException {
+        String last = null;
+        List<String> page = bucket.list(ledger + "/", ledger + "/" + AnchorFiles.name(size), PAGE);
+        while (!page.isEmpty()) {
+            for (String name : page) {
+                last = NAME.matcher(name).matches() ? name : last;
+            }
+            page = page.size() < PAGE ? List.of() : bucket.list(ledger + "/", page.get(PAGE - 1), PAGE);
+        }
+        return last == null ? null : read(last, null);
+    }
+
+    /** Every version of every object of a ledger, the smallest checkpoint first. A lock protects a version, not a name. */
+    public List<Bucket.Version> versions(LedgerId ledger) throws IOException {
+        List<Bucket.Version> all = new ArrayList<>();
+        bucket.versions(ledger + "/", all::add);
+        all.sort(Comparator.comparing(Bucket.Version::name));
+        return all;
+    }
+
+    /**
+     * Reads a checkpoint. Null if the object is gone, or is something else.
+     *
+     * @param version null for the current one
+     */
+    public @Nullable Checkpoint read(String name, @Nullable String version) throws IOException {
+        byte[] note = bucket.get(name, version, NOTE_MAX);
+        try {
+            return note == null ? null : Checkpoint.parse(note);
+        } catch (MalformedException e) {
+            return null;
+        }
+    }
+}

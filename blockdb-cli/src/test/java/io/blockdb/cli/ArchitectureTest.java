@@ -48,6 +48,7 @@ class ArchitectureTest {
                 "io.blockdb.tls",
                 "io.blockdb.input",
                 "io.blockdb.access",
+                "io.blockdb.anchors",
                 "io.blockdb.proof",
                 "io.blockdb.base",
                 "io.blockdb.client",

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** A process of the packaged server, on a free port of the loopback. */
@@ -35,9 +36,15 @@ final class LaunchedServer implements AutoCloseable {
 
     /** As {@link #start(Path, String)}, on a given port. */
     static LaunchedServer start(Path directory, String settings, int port) throws IOException {
+        return start(directory, settings, port, Map.of());
+    }
+
+    /** As {@link #start(Path, String, int)}, with further environment variables. */
+    static LaunchedServer start(Path directory, String settings, int port, Map<String, String> variables)
+            throws IOException {
         Path config = Files.writeString(directory.resolveSibling(directory.getFileName() + ".toml"), settings);
         Path err = directory.resolveSibling(directory.getFileName() + ".err");
-        Process process = Launched.prepare(
+        ProcessBuilder builder = Launched.prepare(
                         Path.of(Launched.CLI).resolveSibling("blockdb-server").toString(),
                         "--config",
                         config.toString(),
@@ -45,8 +52,9 @@ final class LaunchedServer implements AutoCloseable {
                         Integer.toString(port),
                         "--data-dir",
                         directory.toString())
-                .redirectError(err.toFile())
-                .start();
+                .redirectError(err.toFile());
+        builder.environment().putAll(variables);
+        Process process = builder.start();
         BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
         List<String> said = new ArrayList<>();
         for (String line = out.readLine(); line != null; line = out.readLine()) {

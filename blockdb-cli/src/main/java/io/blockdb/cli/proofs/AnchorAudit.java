@@ -50,6 +50,10 @@ final class AnchorAudit {
         return trusted.origin().ledgerId();
     }
 
+    String origin() {
+        return trusted.origin().toString();
+    }
+
     AuditedLedger ledger() {
         return ledger;
     }

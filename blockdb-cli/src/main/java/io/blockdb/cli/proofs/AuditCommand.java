@@ -12,6 +12,7 @@ import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.proofs.AuditResult.Verdict;
 import io.blockdb.cli.remote.RemoteDatabase;
@@ -26,9 +27,11 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.WitnessPolicy;
 import io.blockdb.tls.PemFile;
 import io.blockdb.tls.TlsException;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -74,6 +77,20 @@ public final class AuditCommand extends BaseCommand {
             paramLabel = "FILE",
             description = "Check the time stamps against the root certificates in this PEM file.")
     private @Nullable Path stampCa;
+
+    @Option(
+            names = "--witnesses",
+            paramLabel = "FILE",
+            description =
+                    "Check the cosignatures. FILE is a tlog-policy, or lists the keys of witnesses that must all have signed.")
+    private @Nullable String policy;
+
+    @Option(
+            names = "--ask",
+            paramLabel = "URL",
+            description =
+                    "With --witnesses: also ask the witness at this address for its newest checkpoint. Can be given several times.")
+    private List<URI> asked = new ArrayList<>();
 
     @Option(
             names = "--checkpoint",
@@ -123,8 +140,8 @@ public final class AuditCommand extends BaseCommand {
     }
 
     private OutsideEvidence evidence(Keyring keyring) throws IOException {
-        if (bucket == null && stampCa == null && checkpoints.isEmpty()) {
-            throw new UsageException("name the evidence: give --bucket, --stamp-ca or --checkpoint");
+        if (bucket == null && stampCa == null && policy == null && checkpoints.isEmpty()) {
+            throw new UsageException("name the evidence: give --bucket, --stamp-ca, --witnesses or --checkpoint");
         }
         Map<String, Checkpoint> kept = new LinkedHashMap<>();
         for (String file : checkpoints) {
@@ -136,7 +153,7 @@ public final class AuditCommand extends BaseCommand {
                 throw new UsageException("--checkpoint " + file + ": " + e.getMessage());
             }
         }
-        return new OutsideEvidence(bucket(), stampRoots(), kept);
+        return new OutsideEvidence(bucket(), stampRoots(), witnesses(), kept);
     }
 
     private @Nullable AnchorBucket bucket() {
@@ -146,6 +163,23 @@ public final class AuditCommand extends BaseCommand {
                     : new AnchorBucket(Buckets.open(bucket, session().streams().environment()));
         } catch (IllegalArgumentException e) {
             throw new UsageException("--bucket: " + e.getMessage());
+        }
+    }
+
+    private @Nullable WitnessEvidence witnesses() throws IOException {
+        for (URI address : asked) {
+            if (policy == null
+                    || address.getHost() == null
+                    || !address.toString().matches("https?://[^?#@]*")) {
+                throw new UsageException("--ask needs --witnesses, and an address such as https://HOST/api/v1/witness");
+            }
+        }
+        try {
+            return policy == null
+                    ? null
+                    : new WitnessEvidence(WitnessPolicy.parse(ProofFile.text(session(), policy)), asked);
+        } catch (MalformedException e) {
+            throw new UsageException("--witnesses: " + Text.printable(e.getMessage()));
         }
     }
 

@@ -25,9 +25,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param bucket the locked bucket, or null
  * @param stampRoots the trusted certificates of time stamps; empty if stamps are not audited
+ * @param witnesses the witnesses, or null
  * @param kept checkpoints that the auditor has, by the name of their file
  */
-record OutsideEvidence(@Nullable AnchorBucket bucket, List<X509Certificate> stampRoots, Map<String, Checkpoint> kept) {
+record OutsideEvidence(
+        @Nullable AnchorBucket bucket,
+        List<X509Certificate> stampRoots,
+        @Nullable WitnessEvidence witnesses,
+        Map<String, Checkpoint> kept) {
     private static final int READS_AT_ONCE = 16;
 
     void collect(AnchorAudit audit) throws IOException {
@@ -42,6 +47,9 @@ record OutsideEvidence(@Nullable AnchorBucket bucket, List<X509Certificate> stam
         }
         if (!stampRoots.isEmpty()) {
             readStamps(audit);
+        }
+        if (witnesses != null) {
+            witnesses.collect(audit);
         }
     }
 

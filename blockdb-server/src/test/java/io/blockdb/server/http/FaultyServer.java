@@ -52,6 +52,7 @@ final class FaultyServer implements AutoCloseable {
         MemoryBudget memory = MemoryBudget.ofHeap();
         this.feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
         this.transactions = new OpenTransactions(node, config.limits(), memory);
+        Anchors anchors = new Anchors(config, node, disk.environment(), List.of());
         this.http = new Api(
                         config,
                         node,
@@ -61,13 +62,13 @@ final class FaultyServer implements AutoCloseable {
                         transactions,
                         Ledgers.of(
                                 node,
-                                new Anchors(config, node, disk.environment(), List.of()),
+                                anchors,
                                 InstantSource.system(),
                                 warnings,
                                 config.database().backupDir()),
                         new Witnesses(config.witnessing(), disk.environment()),
                         Traffic.of(config, metrics),
-                        new Monitoring(metrics, warnings, "1.2.3", System.nanoTime()),
+                        new Monitoring(metrics, warnings, anchors, "1.2.3", System.nanoTime()),
                         InstantSource.system())
                 .server(null, more, null)
                 .start();

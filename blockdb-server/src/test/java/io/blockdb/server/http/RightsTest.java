@@ -91,6 +91,7 @@ class RightsTest {
                     rows(ALL, "POST /api/v1/witness/add-checkpoint", "GET /api/v1/witness/key"),
                     rows(ALL, "GET /api/v1/witness/{origin_hash}/checkpoint"),
                     rows(KNOWN, "GET /api/v1/ledger/consistency?from=1", "GET /api/v1/ledger/keys"),
+                    rows(KNOWN, "GET /api/v1/ledger/anchors"),
                     rows(KNOWN, "POST /api/v1/tx", "GET /api/v1/tx/{tx_id}"),
                     rows(KNOWN, "POST /api/v1/tx/{tx_id}/commit", "POST /api/v1/tx/{tx_id}/rollback"),
                     rows(READS, "GET /api/v1/get/<key>?table=t", "GET /api/v1/history/<key>?table=t"),

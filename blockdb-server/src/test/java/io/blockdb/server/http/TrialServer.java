@@ -139,10 +139,10 @@ public final class TrialServer implements AutoCloseable {
         Warnings warnings = new Warnings();
         metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
         feed = new Feed(new DatabaseSource(failing), FeedLimits.of(config.limits()));
-        Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
+        Anchors anchors = new Anchors(config, failing, Environment.system(), List.of());
+        Monitoring monitoring = new Monitoring(metrics, warnings, anchors, "1.2.3", System.nanoTime());
 
         transactions = new OpenTransactions(failing, config.limits(), memory);
-        Anchors anchors = new Anchors(config, failing, Environment.system(), List.of());
         Witnesses witnesses = new Witnesses(config.witnessing(), Environment.system());
         Ledgers ledgers =
                 Ledgers.of(failing, anchors, clock, warnings, config.database().backupDir());

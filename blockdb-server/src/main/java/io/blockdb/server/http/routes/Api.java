@@ -93,6 +93,7 @@ public record Api(
                                 .routes(),
                         new TileResource(targets, ledgers.tiles()).routes(),
                         new WitnessResource(witnesses, ledgers.proofs()).routes(),
+                        new AnchorResource(targets, monitoring.anchors()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),

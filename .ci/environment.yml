@@ -7,3 +7,4 @@ dependencies:
   - buf=1.66.0
   - grpcurl=1.9.3
   - seaweedfs=4.18
+  - vault=2.0.1

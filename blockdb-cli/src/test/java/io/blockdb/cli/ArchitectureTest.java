@@ -46,6 +46,7 @@ class ArchitectureTest {
                 "io.blockdb.anchors",
                 "io.blockdb.bucket",
                 "io.blockdb.tls",
+                "io.blockdb.signers",
                 "io.blockdb.input",
                 "io.blockdb.access",
                 "io.blockdb.anchors",

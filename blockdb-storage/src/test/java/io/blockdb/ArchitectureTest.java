@@ -36,6 +36,7 @@ class ArchitectureTest {
             Map.entry("proof", List.of("base")),
             Map.entry("access", List.of("base")),
             Map.entry("tls", List.of("proof")),
+            Map.entry("signers", List.of("proof", "tls")),
             Map.entry("input", List.of()),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
@@ -75,6 +76,7 @@ class ArchitectureTest {
             "tls", List.of("javax.net.ssl.."),
             "proof", List.of("javax.security.auth.x500.."),
             "bucket", List.of("javax.xml.stream.."),
+            "signers", List.of("javax.net.ssl..", "com.fasterxml.jackson.core.."),
             "sstable", List.of("net.jpountz.."),
             "ledger", List.of("net.jpountz.."),
             "db", List.of("com.fasterxml.jackson.core.."));
@@ -227,17 +229,19 @@ class ArchitectureTest {
         // Certificates and credentials are files of connections, not of a database.
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls", "io.blockdb.bucket")
+                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls", "io.blockdb.signers", "io.blockdb.bucket")
                 .should()
                 .dependOnClassesThat(DescribedPredicate.describe(
                         "are clocks or randomness",
                         type -> type.isAssignableTo(java.time.Clock.class)
-                                || type.isEquivalentTo(java.time.Instant.class)
+                                
                                 || type.isEquivalentTo(java.util.Random.class)
                                 || type.isEquivalentTo(java.util.concurrent.ThreadLocalRandom.class)
                                 || type.isEquivalentTo(java.util.UUID.class)))
                 .orShould()
                 .callMethod(System.class, "currentTimeMillis")
+                .orShould()
+                .callMethod(java.time.Instant.class, "now")
                 .orShould()
                 .callMethod(Math.class, "random")
                 .orShould()

@@ -97,6 +97,7 @@ class ArchitectureTest {
             "io.blockdb.service",
             "io.blockdb.tls",
             "io.blockdb.witness",
+            "io.blockdb.signers",
             "io.blockdb.db");
 
     @Test

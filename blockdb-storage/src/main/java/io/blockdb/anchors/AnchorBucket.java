@@ -12,7 +12,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.UUID;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   LEDGER/SIZE-ID.note   a signed checkpoint. The id follows from its bytes, because signatures vary
- *   lock-tests/ID         what a server has tried to delete
+ *   lock-tests/TIME       what a server has tried to delete
  * </pre>
  *
  * <p>Threading: any thread.
@@ -31,11 +33,11 @@ import org.jspecify.annotations.Nullable;
 public record AnchorBucket(Bucket bucket) {
     private static final int NOTE_MAX = 1 << 20;
     private static final int PAGE = 1000;
-    private static final Pattern NAME = Pattern.compile("[0-9a-f]+/[0-9]{16}-[0-9a-f-]{36}\\.note");
+    private static final Pattern NAME = Pattern.compile("[0-9a-f]+/[0-9]{16}-[0-9a-f]{32}\\.note");
 
     /** Locks an object and tries to delete it, because some servers accept a lock and ignore it. */
     public void testLock(Instant now) throws IOException {
-        String name = "lock-tests/" + UUID.randomUUID();
+        String name = "lock-tests/" + now.toEpochMilli();
         byte[] content = "BlockDB has tested whether this object can be deleted.\n".getBytes(UTF_8);
         try {
             boolean unused = bucket.put(name, content, now.plus(Duration.ofDays(1)));
@@ -62,9 +64,17 @@ public record AnchorBucket(Bucket bucket) {
     public void put(Checkpoint checkpoint, Instant lockedUntil) throws IOException {
         byte[] note = checkpoint.note().getBytes(UTF_8);
         String name = checkpoint.origin().ledgerId() + "/" + AnchorFiles.name(checkpoint.treeSize()) + "-"
-                + UUID.nameUUIDFromBytes(note) + ".note";
+                + id(note) + ".note";
         if (!bucket.put(name, note, lockedUntil)) {
             throw new IOException(bucket.url() + "/" + name + " exists, and has other content than its name says");
+        }
+    }
+
+    private static String id(byte[] note) {
+        try {
+            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(note), 0, 16);
+        } catch (NoSuchAlgorithmException e) {
+            throw new AssertionError("every JDK has SHA-256", e);
         }
     }
 

@@ -13,9 +13,7 @@ import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
-import java.util.List;
 import java.util.Set;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -45,7 +43,7 @@ final class Checkpointer {
     private final @Nullable Replication replication;
     private final KeyFiles files;
     private final SignedMemory memory;
-    private final ReentrantLock lock = new ReentrantLock();
+    private final SigningLock lock;
 
     /** Whether the anchor was read. Guarded by {@link #lock}. */
     private boolean remembered;
@@ -74,6 +72,7 @@ final class Checkpointer {
         this.options = options;
         this.replication = replication;
         this.files = KeyFiles.of(directory, options);
+        this.lock = new SigningLock(files.signers());
         this.memory = SignedMemory.of(directory, options);
     }
 
@@ -89,7 +88,14 @@ final class Checkpointer {
                 open,
                 key -> others.isEmpty()
                         || key.node().equals(options.nodeName())
-                        || files.has(key.key().keyId()));
+                        || files.has(key.key().keyId())
+                        || (!others.contains(key.node()) && files.outsideWith(key.key()) != null));
+    }
+
+    /** As {@link #keys}, after the signers have said which keys they have. */
+    LedgerKeys keysToSign() throws IOException {
+        files.learn();
+        return keys();
     }
 
     /**
@@ -103,7 +109,7 @@ final class Checkpointer {
         if (known != null && newestSize() == known.checkpoint().treeSize()) {
             return known;
         }
-        lock.lock();
+        lock.lockForRequest();
         try {
             remembered &= !options.readOnly();
             return remembered(keys());
@@ -191,7 +197,12 @@ final class Checkpointer {
         LedgerPoint end = ledger.head();
         boolean done = end == null || covers(newest, end);
         while (end != null && !done && !stopped.getAsBoolean()) {
-            done = step(end) != null;
+            lock.lock(); // The background thread is never turned away.
+            try {
+                done = step(end) != null;
+            } finally {
+                lock.unlock();
+            }
         }
     }
 
@@ -203,6 +214,17 @@ final class Checkpointer {
         } finally {
             lock.unlock();
         }
+    }
+
+    /**
+     * Whether this is a member whose key has outlived its disk. It has signed only what a majority had, so a new
+     * checkpoint of another member extends all of that, and can replace the lost anchor.
+     */
+    boolean needsAnchorOfOthers() throws IOException {
+        return !files.signers().isEmpty()
+                && replication != null
+                && !replication.otherNodes().isEmpty()
+                && memory.each().isEmpty();
     }
 
     /**
@@ -220,6 +242,9 @@ final class Checkpointer {
                 throw new CannotSignException("the checkpoint of another node cannot be used: " + problem);
             }
             requireExtends(signed);
+            if (needsAnchorOfOthers()) {
+                memory.remember(signed);
+            }
             Signed known = remembered(keys);
             if (known == null || known.checkpoint().treeSize() < signed.treeSize()) {
                 memory.remember(signed);
@@ -258,9 +283,12 @@ final class Checkpointer {
 
     /** The anchor has a checkpoint that covers these blocks, so this one says nothing new and needs no record. */
     private Checkpoint signAgain(Checkpoint known, long blocks, Hash root) throws IOException {
-        LedgerKeys keys = keys();
-        KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, known);
-        return Checkpoint.sign(keys.origin(), blocks, root, List.of(chosen.secret()));
+        lock.lockForRequest();
+        try {
+            return KeyChoice.choose(files, keysToSign(), known).sign(blocks, root);
+        } finally {
+            lock.unlock();
+        }
     }
 
     /**
@@ -290,7 +318,7 @@ final class Checkpointer {
     /** Approximate number of bytes to read back before a checkpoint can cover all writes completed before the call. */
     long bytesToReadBack() throws IOException {
         LedgerPoint end = requireHead();
-        lock.lock();
+        lock.lockForRequest();
         try {
             return covers(remembered(keys()), end) ? 0 : readBackBehind(newest).bytesTo(end, options.segmentSize());
         } finally {
@@ -315,12 +343,15 @@ final class Checkpointer {
      * returns null.
      */
     private @Nullable Signed step(LedgerPoint end) throws IOException {
-        lock.lock();
+        lock.lockForRequest();
         try {
             LedgerKeys keys = keys();
             Signed before = remembered(keys);
             if (before != null && before.covers(end)) {
                 return before;
+            }
+            if (!files.signers().isEmpty()) {
+                keys = keysToSign();
             }
             KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, before == null ? null : before.checkpoint());
             if (ledger.syncedBlocks() < end.blocks()) {
@@ -334,7 +365,7 @@ final class Checkpointer {
             if (replication != null) {
                 replication.awaitAgreement(checked.blocks(), root);
             }
-            Checkpoint signed = Checkpoint.sign(keys.origin(), checked.blocks(), root, List.of(chosen.secret()));
+            Checkpoint signed = chosen.sign(checked.blocks(), root);
             memory.remember(signed);
             Signed done = new Signed(signed, checked.entries());
             newest = done;

@@ -234,7 +234,6 @@ class ArchitectureTest {
                 .dependOnClassesThat(DescribedPredicate.describe(
                         "are clocks or randomness",
                         type -> type.isAssignableTo(java.time.Clock.class)
-                                
                                 || type.isEquivalentTo(java.util.Random.class)
                                 || type.isEquivalentTo(java.util.concurrent.ThreadLocalRandom.class)
                                 || type.isEquivalentTo(java.util.UUID.class)))

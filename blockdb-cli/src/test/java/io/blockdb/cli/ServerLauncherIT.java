@@ -288,12 +288,15 @@ final class ServerLauncherIT {
 
     @Test
     void takesNoSignerFromAFileThatMerelyLiesInTheWorkingDirectory() throws Exception {
-        Files.writeString(temp.resolve("blockdb.toml"), "[database]\nsigner = \"command:/bin/false\"\n");
+        Files.writeString(
+                temp.resolve("blockdb.toml"),
+                "[database]\nsigner = \"command:/bin/false\"\n[anchors]\nwebhook = \"http://127.0.0.1:1/\"\n");
 
         Launched.Outcome found = run(Map.of(), "--check-config");
 
         assertEquals(2, found.exit());
         assertTrue(found.err().contains("database.signer is not taken from a file that merely lies"), found.err());
+        assertTrue(found.err().contains("anchors.webhook is not taken from a file"), found.err());
         assertEquals(
                 0, run(Map.of(), "--check-config", "--config", "blockdb.toml").exit());
     }

@@ -7,14 +7,14 @@ import io.blockdb.bucket.Bucket;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.List;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -63,8 +63,8 @@ public record AnchorBucket(Bucket bucket) {
     /** Stores a checkpoint. Storing it again changes nothing. */
     public void put(Checkpoint checkpoint, Instant lockedUntil) throws IOException {
         byte[] note = checkpoint.note().getBytes(UTF_8);
-        String name = checkpoint.origin().ledgerId() + "/" + AnchorFiles.name(checkpoint.treeSize()) + "-"
-                + id(note) + ".note";
+        String name = checkpoint.origin().ledgerId() + "/" + AnchorFiles.name(checkpoint.treeSize()) + "-" + id(note)
+                + ".note";
         if (!bucket.put(name, note, lockedUntil)) {
             throw new IOException(bucket.url() + "/" + name + " exists, and has other content than its name says");
         }

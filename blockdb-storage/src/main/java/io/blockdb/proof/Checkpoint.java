@@ -3,8 +3,6 @@ package io.blockdb.proof;
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;

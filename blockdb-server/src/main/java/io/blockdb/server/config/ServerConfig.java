@@ -1,8 +1,8 @@
 package io.blockdb.server.config;
 
 import io.blockdb.db.Options;
-import java.net.URI;
 import io.blockdb.proof.KeyHolder;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -75,11 +75,18 @@ final class SignerSettings {
     }
 
     /**
-     * Refuses what would run a command or send a token. This is for a settings file that the user did not name: it may
+     * Refuses what would run a command, or send a token or data. This is for a settings file that the user did not name: it may
      * have come with somebody else's data directory.
      */
     static void refuseFromFile(Values values, Complaints complaints) {
-        for (Setting<?> setting : List.of(SIGNER, PREVIOUS_SIGNER, VAULT_TOKEN_FILE, VAULT_CA)) {
+        for (Setting<?> setting : List.of(
+                SIGNER,
+                PREVIOUS_SIGNER,
+                VAULT_TOKEN_FILE,
+                VAULT_CA,
+                AnchorSettings.BUCKET,
+                AnchorSettings.STAMP_URL,
+                AnchorSettings.WEBHOOK)) {
             Origin origin = values.origin(setting);
             if (origin.source() == Origin.Source.FILE && !"\"\"".equals(values.print(setting))) {
                 complaints.at(

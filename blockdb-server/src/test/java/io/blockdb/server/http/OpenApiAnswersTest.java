@@ -16,7 +16,6 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.http.RunningServer.Answer;
 import io.blockdb.server.http.routes.VerifyResource;
 import io.blockdb.server.node.UnavailableException;
-import io.blockdb.server.anchors.Hook;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -87,7 +86,7 @@ class OpenApiAnswersTest {
         fromPages();
         new AskingInTransactions(asking).whereThereAreNone(directory.resolve("no-transactions"));
         new AskingWithShards(asking).everything(directory.resolve("shards"));
-        withAnAnchor();
+        new AskingAboutAnchors(asking).everything(directory.resolve("anchored"));
         withAuthentication();
         Set<String> described = new TreeSet<>();
         for (Description.Operation operation : description.operations().values()) {
@@ -96,16 +95,6 @@ class OpenApiAnswersTest {
         assertEquals(described, asking.reached());
         // This would take an index that contradicts the ledger although all checksums are valid.
         assertEquals(Set.of("Failure.encoding"), neverMet());
-    }
-
-    private void withAnAnchor() throws Exception {
-        try (Hook hook = new Hook();
-                RunningServer server = new RunningServer(directory.resolve("anchored"), Map.of("anchors.webhook", hook.url()))) {
-            ShardedServers.await("the anchor", () -> server.get("/api/v1/ledger/anchors").body().contains("webhook"));
-            asking.of(server.port(), null);
-            ask("anchors").expect(200);
-            ask("health").expect(200);
-        }
     }
 
     /** Fields in the description that no response had. */
@@ -252,7 +241,6 @@ class OpenApiAnswersTest {
         ask("checkpoint").expect(200);
         ask("checkpoint").with("at_least", 1_000_000).expect(404);
         ask("consistency").expect(200);
-        ask("anchors").expect(200);
         ask("keys").expect(200);
         ask("rotateKey").expect(200);
         ask("keys").header("Accept: application/json").expect(200);

@@ -63,7 +63,7 @@ public final class RunningServer implements AutoCloseable {
         }
 
         /** A field of the body as written there, without quotes. */
-        String field(String name) {
+        public String field(String name) {
             int at = body.indexOf("\"" + name + "\":");
             if (at < 0) {
                 return "";

@@ -1,0 +1,20 @@
+package io.blockdb.server.http;
+
+import io.blockdb.server.anchors.Hook;
+import java.nio.file.Path;
+import java.util.Map;
+
+/** The part of {@link OpenApiAnswersTest} that needs an anchor. */
+record AskingAboutAnchors(Asking asking) {
+    void everything(Path directory) throws Exception {
+        try (Hook hook = new Hook();
+                RunningServer server = new RunningServer(directory, Map.of("anchors.webhook", hook.url()))) {
+            ShardedServers.await(
+                    "the anchor",
+                    () -> server.get("/api/v1/ledger/anchors").body().contains("webhook"));
+            asking.of(server.port(), null);
+            asking.request("anchors").expect(200);
+            asking.request("health").expect(200);
+        }
+    }
+}

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.blockdb.client.BlockDbClient;
 import io.blockdb.client.Key;
+import io.blockdb.proof.NoteSigner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -290,12 +291,16 @@ final class ServerLauncherIT {
     void takesNoSignerFromAFileThatMerelyLiesInTheWorkingDirectory() throws Exception {
         Files.writeString(
                 temp.resolve("blockdb.toml"),
-                "[database]\nsigner = \"command:/bin/false\"\n[anchors]\nwebhook = \"http://127.0.0.1:1/\"\n");
+                "[database]\nsigner = \"command:/bin/false\"\n[anchors]\nwebhook = \"http://127.0.0.1:1/\"\n"
+                        + "submission_secret_file = \"secret\"\nwitnesses = [\""
+                        + NoteSigner.ofWitness("w", new byte[NoteSigner.SEED_LENGTH])
+                                .key() + " http://127.0.0.1:1/\"]\n");
 
         Launched.Outcome found = run(Map.of(), "--check-config");
 
         assertEquals(2, found.exit());
         assertTrue(found.err().contains("database.signer is not taken from a file that merely lies"), found.err());
+        assertTrue(found.err().contains("anchors.witnesses is not taken from a file"), found.err());
         assertTrue(found.err().contains("anchors.webhook is not taken from a file"), found.err());
         assertEquals(
                 0, run(Map.of(), "--check-config", "--config", "blockdb.toml").exit());

@@ -158,7 +158,11 @@ public final class Checkpoint {
         return note;
     }
 
-    /** The note as that of any log, for the lines of witnesses and of time stamps. */
+    /**
+     * The note as that of any log, for the lines of witnesses and of time stamps.
+     *
+     * @hidden
+     */
     @Internal
     public SignedNote signedNote() {
         return parsed;

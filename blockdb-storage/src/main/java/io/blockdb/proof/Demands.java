@@ -55,7 +55,11 @@ public final class Demands {
         return !roots.isEmpty();
     }
 
-    /** The line in which a note carries the response of a time-stamping authority. */
+    /**
+     * The line in which a note carries the response of a time-stamping authority.
+     *
+     * @hidden
+     */
     @Internal
     public static SignedNote.Line stampLine(byte[] response) {
         return new SignedNote.Line(STAMP_NAME, STAMP_KEY_ID, response);

@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The public key of any log (C2SP signed-note) or of a witness (C2SP tlog-cosignature). {@link #toString} is its
  * published form, {@code name+key_id+base64(type || public key)}. Immutable, compared by value.
+ *
+ * @hidden
  */
 @Internal
 public final class NoteKey {

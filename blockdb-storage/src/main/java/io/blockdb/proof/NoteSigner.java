@@ -5,7 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.Internal;
 import java.nio.ByteBuffer;
 
-/** The private key of a witness, or the key with which a ledger submits to witnesses. Immutable. */
+/**
+ * The private key of a witness, or the key with which a ledger submits to witnesses. Immutable.
+ *
+ * @hidden
+ */
 @Internal
 public final class NoteSigner {
     /** Length in bytes of a private key. */

@@ -16,6 +16,8 @@ import java.util.stream.Stream;
 /**
  * The checkpoint of any log (C2SP signed-note and tlog-checkpoint). A {@link Checkpoint} is one whose origin names a
  * ledger. An instance has the right form, and says nothing about its signatures. Immutable.
+ *
+ * @hidden
  */
 @Internal
 public final class SignedNote {

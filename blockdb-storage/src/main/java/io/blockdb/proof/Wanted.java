@@ -7,6 +7,7 @@ import io.blockdb.base.Internal;
  *
  * @param witnessed cosignatures
  * @param stamped a time stamp
+ * @hidden
  */
 @Internal
 public record Wanted(boolean witnessed, boolean stamped) {

@@ -86,9 +86,10 @@ final class SignerSettings {
                 VAULT_CA,
                 AnchorSettings.BUCKET,
                 AnchorSettings.STAMP_URL,
-                AnchorSettings.WEBHOOK)) {
+                AnchorSettings.WEBHOOK,
+                WitnessSettings.WITNESSES)) {
             Origin origin = values.origin(setting);
-            if (origin.source() == Origin.Source.FILE && !"\"\"".equals(values.print(setting))) {
+            if (origin.source() == Origin.Source.FILE && !List.of("\"\"", "[]").contains(values.print(setting))) {
                 complaints.at(
                         origin.where(),
                         setting.path() + " is not taken from a file that merely lies in the working directory. If you"

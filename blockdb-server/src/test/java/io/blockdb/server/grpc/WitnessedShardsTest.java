@@ -16,8 +16,6 @@ import io.blockdb.v1.GetBundleRequest;
 import io.blockdb.v1.GetBundleResponse;
 import io.blockdb.v1.GetReceiptRequest;
 import io.blockdb.v1.GetReceiptResponse;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -56,10 +54,8 @@ class WitnessedShardsTest {
                 check(server, id, WitnessPolicy.parse(witness.key()));
             }
 
-            int leader = IntStream.range(0, MEMBERS)
-                    .filter(member -> leads(cluster, member))
-                    .findFirst()
-                    .orElseThrow();
+            int leader = Integer.parseInt(
+                    cluster.member(0).get("/cluster/status").field("leader").substring("node".length()));
             cluster.member(leader).close();
             RunningServer other = cluster.member((leader + 1) % MEMBERS);
             await(
@@ -70,17 +66,6 @@ class WitnessedShardsTest {
                     () -> other.get("/api/v1/receipt/later?table=_tables&witnessed=true")
                                     .status()
                             == 200);
-        }
-    }
-
-    private static boolean leads(ShardedServers cluster, int member) {
-        try {
-            return cluster.member(member)
-                    .get("/cluster/status")
-                    .body()
-                    .contains("\"leader_id\":\"node" + member + "\"");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 

@@ -235,7 +235,10 @@ class RightsTest {
                     assertEquals(before, db.snapshot().sequence(), what);
                 }
                 assertFalse(
-                        answer.body().contains("secret") && !READS.contains(kind) && !ALL.equals(row.allowed), what);
+                        answer.body().replace("submission_secret_file", "").contains("secret")
+                                && !READS.contains(kind)
+                                && !ALL.equals(row.allowed),
+                        what);
             }
         }
     }

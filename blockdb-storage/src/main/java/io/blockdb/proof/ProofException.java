@@ -29,7 +29,9 @@ public final class ProofException extends Exception {
         /** Between two checkpoints: that the older tree is the beginning of the newer one. */
         CONSISTENCY("consistency"),
         /** In a bundle: that its parts and entries are those of one committed transaction, and all of them. */
-        TRANSACTION("transaction");
+        TRANSACTION("transaction"),
+        /** In a proof of state: that a confirmed root gives this answer to the caller's question, and no other. */
+        STATE("state");
 
         private final String label;
 

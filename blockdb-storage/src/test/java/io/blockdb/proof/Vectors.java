@@ -18,7 +18,16 @@ import org.jspecify.annotations.Nullable;
 public record Vectors(Map<String, @Nullable Object> fields) {
     /** Loads the whole file. */
     public static Vectors load() throws IOException {
-        try (InputStream file = Vectors.class.getResourceAsStream("/vectors/ledger-v1.json");
+        return load("ledger-v1.json");
+    }
+
+    /** Loads the vectors of proofs of state. */
+    public static Vectors ofState() throws IOException {
+        return load("state-v1.json");
+    }
+
+    private static Vectors load(String name) throws IOException {
+        try (InputStream file = Vectors.class.getResourceAsStream("/vectors/" + name);
                 JsonParser parser = new JsonFactory().createParser(Objects.requireNonNull(file))) {
             parser.nextToken();
             return (Vectors) Objects.requireNonNull(value(parser));
@@ -83,6 +92,10 @@ public record Vectors(Map<String, @Nullable Object> fields) {
 
     public List<String> strings(String name) {
         return items(name).stream().map(String.class::cast).toList();
+    }
+
+    public List<Long> numbers(String name) {
+        return items(name).stream().map(Long.class::cast).toList();
     }
 
     /** A list of lists of strings, flattened. */

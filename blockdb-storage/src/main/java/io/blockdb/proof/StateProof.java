@@ -1,0 +1,124 @@
+package io.blockdb.proof;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Evidence that one page of an answer is complete and current (LEDGER.md, section Proofs of state). An instance has the
+ * right form, but {@link StateVerifier} checks whether it is valid.
+ *
+ * <p>The arrays are not copied and must not be changed.
+ *
+ * @param receipt of the table's root in {@code _state}; its checkpoint has the confirmation
+ * @param next where the next page begins; null on the last page
+ * @param runs the transcript of the search in each run, newest first
+ * @param entries the entries that the search finds, by ascending position
+ */
+public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> runs, List<Entry> entries) {
+
+    /** Version of the JSON form. */
+    public static final int VERSION = 1;
+
+    /**
+     * An entry of the answer.
+     *
+     * @param leaf its leaf data
+     * @param value null if it is withheld or erased, and for a delete
+     * @param salt empty if the value has none; null if and only if the value is null
+     */
+    public record Entry(byte[] leaf, byte @Nullable [] value, byte @Nullable [] salt) {}
+
+    /** Copies the lists. */
+    public StateProof {
+        runs = List.copyOf(runs);
+        entries = List.copyOf(entries);
+    }
+
+    /** Whether JSON begins as a proof of state does. No receipt or bundle begins so. */
+    public static boolean isStateProof(byte[] json) {
+        try {
+            new JsonReader(new String(json, UTF_8)).field('{', "state");
+            return true;
+        } catch (MalformedException e) {
+            return false;
+        }
+    }
+
+    /**
+     * Parses the JSON form, strictly: exactly the fields of LEDGER.md, in their order.
+     *
+     * @param json UTF-8
+     * @throws MalformedException if the JSON has another form
+     */
+    public static StateProof parse(byte[] json) throws MalformedException {
+        JsonReader reader = new JsonReader(JsonReader.decode(json));
+        Receipt.checkVersion("state version", reader.field('{', "state").number(), VERSION);
+        Receipt receipt = Receipt.read(reader.field(',', "receipt"));
+        byte[] next = bytes(reader, ',', "next");
+        List<byte[]> runs = new ArrayList<>();
+        for (String run : reader.field(',', "runs").strings()) {
+            runs.add(CanonicalBase64.decode(run, "runs"));
+        }
+        List<Entry> entries = new ArrayList<>();
+        reader.field(',', "entries").expect('[');
+        if (!reader.accept(']')) {
+            do {
+                byte[] leaf = CanonicalBase64.decode(reader.field('{', "entry").string(), "entry");
+                entries.add(new Entry(leaf, bytes(reader, ',', "value"), bytes(reader, ',', "salt")));
+                reader.expect('}');
+            } while (reader.accept(','));
+            reader.expect(']');
+        }
+        reader.expect('}');
+        reader.end();
+        return new StateProof(receipt, next, runs, entries);
+    }
+
+    private static byte @Nullable [] bytes(JsonReader reader, char before, String name) throws MalformedException {
+        String text = reader.field(before, name).stringOrNull();
+        return text == null ? null : CanonicalBase64.decode(text, name);
+    }
+
+    /** Removes the values. The proof then shows which entries there are, but not their values. */
+    public StateProof withheld() {
+        return new StateProof(
+                receipt,
+                next,
+                runs,
+                entries.stream()
+                        .map(entry -> new Entry(entry.leaf(), null, null))
+                        .toList());
+    }
+
+    /** The JSON form: one object without white space. */
+    public String toJson() {
+        StringBuilder json = new StringBuilder(16 << 10);
+        json.append("{\"state\":" + VERSION + ",\"receipt\":").append(receipt.toJson());
+        Receipt.appendBytes(json, "next", next);
+        json.append(",\"runs\":[");
+        for (int i = 0; i < runs.size(); i++) {
+            json.append(i == 0 ? "\"" : ",\"")
+                    .append(CanonicalBase64.encode(runs.get(i)))
+                    .append('"');
+        }
+        json.append("],\"entries\":[");
+        for (int i = 0; i < entries.size(); i++) {
+            Entry entry = entries.get(i);
+            json.append(i == 0 ? "{" : ",{").append("\"entry\":\"");
+            json.append(CanonicalBase64.encode(entry.leaf())).append('"');
+            Receipt.appendBytes(json, "value", entry.value());
+            Receipt.appendBytes(json, "salt", entry.salt());
+            json.append('}');
+        }
+        return json.append("]}").toString();
+    }
+
+    /** Names the root, without the proof. */
+    @Override
+    public String toString() {
+        return "StateProof[root at sequence " + receipt.sequence() + ", " + entries.size() + " entries]";
+    }
+}

@@ -1,0 +1,65 @@
+package io.blockdb.proof;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.TableName;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The root of a proved table. It is a value in {@code _state} (LEDGER.md, section Proofs of state).
+ *
+ * @param blocks the root covers so many blocks
+ * @param entries how many entries the table has in them
+ * @param shard the shard of the ledger; 0 without shards
+ * @param shards the number of shards; 1 without shards
+ * @param hash the hash over all runs
+ */
+public record StateRoot(long blocks, long entries, long shard, long shards, Hash hash) {
+    /** The table of roots. Its keys are the names of tables. */
+    public static final TableName TABLE = TableName.of("_state");
+
+    static final String NUMBER = "(0|[1-9][0-9]{0,15})";
+
+    private static final Pattern FORM = Pattern.compile("\\{\"version\":1,\"blocks\":" + NUMBER + ",\"entries\":"
+            + NUMBER + ",\"shard\":" + NUMBER + ",\"shards\":" + NUMBER + ",\"root\":\"([0-9a-f]{64})\"}");
+
+    /** @throws IllegalArgumentException if a number is out of range */
+    public StateRoot {
+        if (((blocks | entries | shard | shards) & ~EntryLeaf.NUMBER_MAX) != 0 || shard >= shards) {
+            throw new IllegalArgumentException("expected numbers from 0 to 2^53 - 1 and a shard below the number of"
+                    + " shards, found " + blocks + " blocks, " + entries + " entries, shard " + shard + " of "
+                    + shards);
+        }
+    }
+
+    /**
+     * Parses the value of an entry.
+     *
+     * @throws MalformedException unless it is a root, byte for byte
+     */
+    public static StateRoot parse(byte[] value) throws MalformedException {
+        Matcher form = FORM.matcher(new String(value, ISO_8859_1));
+        if (!form.matches()) {
+            throw new MalformedException("the value is not a root of version 1; this program may be too old");
+        }
+        try {
+            return new StateRoot(
+                    Long.parseLong(form.group(1)),
+                    Long.parseLong(form.group(2)),
+                    Long.parseLong(form.group(3)),
+                    Long.parseLong(form.group(4)),
+                    Hash.parse(form.group(5)));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException("the root is not valid: " + e.getMessage());
+        }
+    }
+
+    /** The value of the entry. */
+    public byte[] encode() {
+        return ("{\"version\":1,\"blocks\":" + blocks + ",\"entries\":" + entries + ",\"shard\":" + shard
+                        + ",\"shards\":" + shards + ",\"root\":\"" + hash + "\"}")
+                .getBytes(ISO_8859_1);
+    }
+}

@@ -34,6 +34,7 @@ import io.blockdb.cli.proofs.KeyCommand;
 import io.blockdb.cli.proofs.ProveConsistencyCommand;
 import io.blockdb.cli.proofs.ReceiptCommand;
 import io.blockdb.cli.proofs.VerifyCommand;
+import io.blockdb.cli.tables.HoldCommand;
 import io.blockdb.cli.tables.IndexCommand;
 import io.blockdb.cli.tables.TableCommand;
 import java.nio.file.Path;
@@ -75,7 +76,8 @@ public final class CommandTree {
                         "prove-consistency",
                         "check-consistency",
                         "check-export",
-                        "erase"));
+                        "erase",
+                        "hold"));
         GROUPS.put("Maintenance", List.of("stats", "auth", "cluster", "backup", "restore", "doctor", "bench"));
         GROUPS.put("Other", List.of("interactive", "completion", "help"));
     }
@@ -175,6 +177,8 @@ public final class CommandTree {
                 return new ProveConsistencyCommand();
             case "erase":
                 return new EraseCommand();
+            case "hold":
+                return new HoldCommand();
             case "check-receipt":
                 return new CheckReceiptCommand();
             case "check-consistency":

@@ -283,6 +283,20 @@ class RemoteParityTest {
     }
 
     @Test
+    void retentionAndHolds() throws IOException {
+        same("table", "create", "kept", "--erasable", "--keep", "10y").done();
+        same("table", "alter", "kept", "--keep", "9y");
+        same("table", "alter", "kept", "--erase-after", "11y").done();
+        same("table", "list", "--output", "csv").done();
+        same("hold", "place", "h", "--table", "kept", "--prefix", "ada/", "--reason", "order")
+                .done();
+        same("hold", "place", "h", "--table", "kept", "--reason", "order");
+        same("hold", "list", "--output", "json").done();
+        same("hold", "release", "h").done();
+        same("hold", "release", "h");
+    }
+
+    @Test
     void tablesAndVersions() throws IOException {
         same("table", "create", "people", "--policy", "versioned", "--erasable").done();
         same("table", "create", "people", "--policy", "versioned", "--erasable", "--output", "json")

@@ -4,15 +4,20 @@ import io.blockdb.access.ApiToken;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
 import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.Call;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.Fields;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Erasure;
+import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableSize;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.service.Moment;
@@ -27,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * What operators do with a server. Most of it needs the role {@code admin}. Reports are maps with the fields that the
  * server's {@code /docs} describes: strings, numbers, booleans, lists, and maps of them.
  *
- * <p>Adding a principal, creating a token, rotating a key, a backup and removing a member are not repeated once they may
+ * <p>Adding a principal, creating a token, rotating a key, a backup, changing retention, releasing a hold and removing a member are not repeated once they may
  * have arrived. They then fail with an {@link OutcomeUnknownException}.
  *
  * <p>Threading: any thread.
@@ -156,6 +161,69 @@ public final class Admin {
     /** Like {@link BlockDbClient#verify}, for a part of the ledger, or against the checkpoints of the scope. */
     public VerifyResult verify(VerifyScope scope, Duration longest) {
         return sender.call(AdminCalls.verify(scope, null).within(longest).map(Answers::verified));
+    }
+
+    // ---- Retention and legal holds
+
+    /** The retention rule of each table that has one, and that the caller may use. */
+    public Map<String, RetentionRule> retentionRules() {
+        Map<String, RetentionRule> rules = new TreeMap<>();
+        for (Moment.Table table : sender.call(EntryCalls.tables(null, false)).tables()) {
+            if (!table.retention().equals(RetentionRule.NONE)) {
+                rules.put(table.info().name().toString(), table.retention());
+            }
+        }
+        return Collections.unmodifiableMap(rules);
+    }
+
+    /**
+     * Refuses the erasure of a table's values until they have an age, and returns the table's rule. The period can only
+     * grow. {@link RetentionRule#period} reads one such as {@code 10y}.
+     */
+    public RetentionRule keep(String table, Duration period) {
+        return retain(Operation.SetRetention.of(TableName.of(table), period, null));
+    }
+
+    /**
+     * Has the server erase an erasable table's values once they have an age, and returns the table's rule.
+     *
+     * @param period zero switches this off
+     */
+    public RetentionRule eraseAfter(String table, Duration period) {
+        return retain(Operation.SetRetention.of(TableName.of(table), null, period));
+    }
+
+    private RetentionRule retain(Operation.SetRetention change) {
+        return sender.call(AdminCalls.defineTable(List.of(change)).in(ledger).map(EntryCalls::retention));
+    }
+
+    /**
+     * Stops all erasure of some keys' values until the hold is released. Placing the same hold again has no effect.
+     *
+     * @param prefix of the keys; empty for all keys of the table
+     * @return sequence number of the hold's entry, in the first ledger
+     */
+    public long placeHold(String name, String table, byte[] prefix, String reason) {
+        return entry(AdminCalls.placeHold(new Operation.PlaceHold(name, TableName.of(table), prefix, reason)));
+    }
+
+    /**
+     * Releases a hold.
+     *
+     * @param reason may be empty
+     * @return sequence number of the entry that releases it, in the first ledger
+     */
+    public long releaseHold(String name, String reason) {
+        return entry(AdminCalls.releaseHold(new Operation.ReleaseHold(name, reason)));
+    }
+
+    private long entry(Call<Fields> call) {
+        return sender.call(call.in(ledger).map(AdminCalls::commit)).sequence();
+    }
+
+    /** The holds that stand, sorted by name. Auditors may ask too. */
+    public List<Hold> holds() {
+        return sender.call(AdminCalls.holds(null));
     }
 
     // ---- Signing keys

@@ -1,6 +1,7 @@
 package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.Call;
 import io.blockdb.client.wire.EntryCalls;
@@ -9,6 +10,7 @@ import io.blockdb.client.wire.Fields;
 import io.blockdb.client.wire.Problem;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.db.Hits;
+import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
@@ -177,7 +179,8 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public Table createTable(Table table) {
         TablePolicy policy = TablePolicy.valueOf(table.policy().name());
-        return writes.table(AdminCalls.createTable(table.name(), policy, table.erasable()));
+        return writes.table(AdminCalls.defineTable(
+                List.of(new Operation.CreateTable(TableName.of(table.name()), policy, table.erasable()))));
     }
 
     /**
@@ -186,7 +189,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
      */
     public Table alterTable(String name, boolean erasable) {
-        return writes.table(AdminCalls.alterTable(name, erasable));
+        return writes.table(AdminCalls.defineTable(List.of(new Operation.AlterTable(TableName.of(name), erasable))));
     }
 
     // ---- Reading

@@ -59,6 +59,11 @@ public final class RefusedException extends BlockDbClientException {
         return "DUPLICATE_VALUE".equals(problem.reason());
     }
 
+    /** Whether a retention rule or a legal hold forbids the erasure. */
+    public boolean isRetained() {
+        return "RETAINED".equals(problem.reason());
+    }
+
     /**
      * If a condition does not hold, the sequence number of the key's newest revision; -1 if the key is absent, or if the
      * request was refused for another reason.

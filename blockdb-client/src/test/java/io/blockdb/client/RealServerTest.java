@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.db.RetentionRule;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
@@ -79,6 +80,26 @@ class RealServerTest {
             assertTrue(refused.getMessage().contains("use http:// instead of https://"), refused.getMessage());
             assertEquals(List.of(), timing.pauses, "it is not tried again");
         }
+    }
+
+    @Test
+    void retentionAndHoldsRefuseAnErasure() {
+        Admin admin = client.admin();
+        Key key = Key.of("kept", "ada/1");
+        client.createTable(new Table("kept", Table.Policy.VERSIONED, true));
+        long value = client.put(key, "secret").sequence();
+
+        long placed = admin.placeHold("case-17", "kept", bytes("ada/"), "order");
+        assertEquals(placed, admin.holds().get(0).sequence());
+        assertTrue(assertThrows(RefusedException.class, () -> client.erase(key, value, "asked"))
+                .isRetained());
+        assertEquals(placed + 1, admin.releaseHold("case-17", ""));
+
+        Duration year = RetentionRule.period("1y");
+        assertEquals(new RetentionRule(year, Duration.ZERO), admin.keep("kept", year));
+        assertEquals(admin.eraseAfter("kept", year), admin.retentionRules().get("kept"));
+        assertTrue(assertThrows(RefusedException.class, () -> client.erase(key, value, "asked"))
+                .isRetained());
     }
 
     @Test

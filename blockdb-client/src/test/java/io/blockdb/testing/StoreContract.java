@@ -1,6 +1,7 @@
 package io.blockdb.testing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -10,11 +11,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.RefusedException;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
+import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.At;
@@ -29,6 +33,7 @@ import io.blockdb.service.Moment;
 import io.blockdb.service.Place;
 import io.blockdb.service.Scan;
 import io.blockdb.service.Store;
+import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
 import io.blockdb.service.Written;
@@ -360,5 +365,47 @@ public abstract class StoreContract {
                 KEYS + 1,
                 keys(transaction.scan(table, KeyRange.all(), Detail.VALUE)).size());
         assertNull(Task.await(transaction.commit(List.of(), Runnable::run)));
+    }
+
+    @Test
+    void retentionRulesAndHoldsAreDefinedWholeOrNotAtAll() throws IOException {
+        TableName name = TableName.of("t" + tables++);
+        Duration year = RetentionRule.period("1y");
+        List<Operation> create =
+                TableDefinitions.create(new Operation.CreateTable(name, TablePolicy.VERSIONED, false), year, null);
+        assertFalse(store().define(create, "").existing());
+        assertTrue(store().define(create, "").existing());
+        assertFails(
+                ErrorCode.CONFLICT,
+                () -> store().define(TableDefinitions.alter(name, true, Duration.ofDays(1), null), ""));
+        assertFails(ErrorCode.CONFLICT, () -> store().define(TableDefinitions.alter(name, null, null, year), ""));
+        assertFalse(store().define(TableDefinitions.alter(name, true, year, null), "")
+                .existing());
+        assertFalse(store().define(TableDefinitions.alter(name, true, null, year), "")
+                .existing());
+        assertEquals(
+                List.of(new Moment.Table(
+                        new TableInfo(name, TablePolicy.VERSIONED, true, true), null, new RetentionRule(year, year))),
+                read(At.NOW).tables(false).stream()
+                        .filter(table -> table.info().name().equals(name))
+                        .toList());
+
+        byte[] prefix = {(byte) 0xff};
+        long placed = store().define(new Operation.PlaceHold("case", name, prefix, "order"), "")
+                .sequence();
+        Hold hold = read(At.NOW).holds().get(0);
+        assertEquals(
+                List.of("case", name, "order", placed),
+                List.of(hold.name(), hold.table(), hold.reason(), hold.sequence()));
+        assertArrayEquals(prefix, hold.prefix());
+        assertFails(
+                ErrorCode.CONFLICT, () -> store().define(new Operation.PlaceHold("case", name, prefix, "other"), ""));
+        assertFails(
+                ErrorCode.NOT_FOUND,
+                () -> store().define(new Operation.PlaceHold("b", TableName.of("none"), prefix, "order"), ""));
+        assertFalse(
+                store().define(new Operation.ReleaseHold("case", "closed"), "").existing());
+        assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.ReleaseHold("case", ""), ""));
+        assertEquals(List.of(), read(At.NOW).holds());
     }
 }

@@ -7,6 +7,7 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
+import io.blockdb.db.ShardLedger;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.calls.Wire;
 import io.blockdb.raft.log.AppliedPoint;
@@ -41,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param erasedBlocks a member with at least this many blocks has applied all erasures that this one knows
  * @param details what older releases do not say
  * @param upgraded ids in Raft of the members that it knows to be upgraded, its own included; empty from an older release
+ * @param level the highest level of the rules that it can apply
  */
 record MemberInfo(
         String nodeId,
@@ -58,7 +60,11 @@ record MemberInfo(
         boolean holdsErased,
         long erasedBlocks,
         Details details,
-        List<String> upgraded) {
+        List<String> upgraded,
+        int level) {
+    /** Releases that do not say their level know none above this. Members need no leave to raise it that far. */
+    static final int UNSAID_LEVEL = 5;
+
     private static final int VERSION = 1;
 
     /**
@@ -114,7 +120,8 @@ record MemberInfo(
                 engine.pendingErasures() > 0 || purge.holdsErased(),
                 erased == null ? 0 : erased.blocks(),
                 details,
-                upgraded);
+                upgraded,
+                ShardLedger.HIGHEST_LEVEL);
     }
 
     /** Whether it is a member, and not another server at its address. An older release tells only its name. */
@@ -160,6 +167,7 @@ record MemberInfo(
         out.i64(erasedBlocks);
         Wire.write(out, Details.class, details);
         text(out, String.join(" ", upgraded));
+        out.u8(level);
         return out.toBytes();
     }
 
@@ -191,7 +199,8 @@ record MemberInfo(
                 in.remaining() > 0 && Wire.read(in, Details.class) instanceof Details details
                         ? details
                         : Details.UNKNOWN,
-                in.remaining() > 0 ? List.of(text(in).split(" ", -1)) : List.of());
+                in.remaining() > 0 ? List.of(text(in).split(" ", -1)) : List.of(),
+                in.remaining() > 0 ? in.u8() : UNSAID_LEVEL);
     }
 
     private static void text(ByteWriter out, String text) {

@@ -314,6 +314,16 @@ final class Proposer implements Replication {
     }
 
     @Override
+    public void requireLevel(int level) {
+        gate.requireLevel(level);
+    }
+
+    @Override
+    public boolean leads() {
+        return !refuses() && group.leads();
+    }
+
+    @Override
     public Set<String> otherNodes() {
         return group.others().stream().map(peer -> Voter.nameOf(peer.getId())).collect(Collectors.toSet());
     }

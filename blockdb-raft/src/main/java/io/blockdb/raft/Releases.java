@@ -29,6 +29,9 @@ final class Releases {
     /** For each id in Raft of which anything is known, whether that server is upgraded. */
     private final Map<String, Boolean> upgraded = new ConcurrentHashMap<>();
 
+    /** The level of the rules that each server has said it knows, since this process started. */
+    private final Map<String, Integer> levels = new ConcurrentHashMap<>();
+
     Releases(Path directory) throws IOException {
         this.file = directory.resolve("UPGRADED");
         if (Files.exists(file)) {
@@ -41,10 +44,16 @@ final class Releases {
         return upgraded.getOrDefault(server.getId().toString(), false);
     }
 
+    /** The highest level of the rules that a server knows; 0 if it has not answered yet. */
+    int levelOf(RaftPeer server) {
+        return levels.getOrDefault(server.getId().toString(), 0);
+    }
+
     /** Takes note of a server's answer. What a server says of itself counts more than what others say of it. */
     synchronized void met(MemberInfo server) {
         String id = server.details().peerId();
         List<String> named = server.upgraded();
+        levels.put(id, server.level());
         boolean now = named.contains(id);
         boolean changed = !Objects.equals(upgraded.put(id, now), now);
         if (changed && !now) {

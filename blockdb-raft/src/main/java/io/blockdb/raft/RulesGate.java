@@ -3,8 +3,10 @@ package io.blockdb.raft;
 import io.blockdb.db.Batch;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Condition;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
 import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.ProposalCodec;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
@@ -55,12 +58,43 @@ final class RulesGate {
         this.database = database;
     }
 
-    /** The other members that are not known to be upgraded, with those that are joining or leaving. */
-    private List<RaftPeer> doubtful() {
+    /** The other members, with those that are joining or leaving. */
+    private Stream<RaftPeer> others() {
         return Stream.concat(
                         group.everybody().stream(), leading.followers().stream().map(FollowerInfo::getPeer))
-                .filter(peer -> !group.isSelf(peer) && !releases.isUpgraded(peer))
-                .toList();
+                .filter(peer -> !group.isSelf(peer));
+    }
+
+    /** The other members that are not known to be upgraded. */
+    private List<RaftPeer> doubtful() {
+        return others().filter(peer -> !releases.isUpgraded(peer)).toList();
+    }
+
+    /**
+     * Checks that all members could apply a level of the rules. One that is down counts with its last answer. Takes up to a
+     * second.
+     *
+     * @throws RefusedException if a member runs an older release, or has not said which
+     */
+    void requireLevel(int level) {
+        if (level <= MemberInfo.UNSAID_LEVEL) {
+            return;
+        }
+        List<RaftPeer> asked = others().toList();
+        Set<String> answered = roster.askAll().stream().map(MemberInfo::nodeId).collect(Collectors.toSet());
+        for (RaftPeer peer : asked) {
+            if (releases.levelOf(peer) < level) {
+                String name = Voter.nameOf(peer.getId());
+                throw new RefusedException(
+                        RefusedException.Reason.OLDER_MEMBER,
+                        List.of(),
+                        "this needs level " + level + " of the rules on every member, but '" + name + "' "
+                                + (answered.contains(name)
+                                        ? "runs an older release of BlockDB. Upgrade it"
+                                        : "does not answer, and may run an older release. Start or remove it")
+                                + ", and try again; nothing was written");
+            }
+        }
     }
 
     /** Whether all members know the current rules. Waits up to a second for a member that was never asked. */
@@ -93,7 +127,8 @@ final class RulesGate {
      * @throws MemberRefusedException if it would stop at the writes that the members make already
      */
     void admit(MemberInfo server) throws MemberRefusedException {
-        if (server.upgraded().isEmpty() && isOpen()) {
+        if (server.level() < database.get().shard().level()
+                || (server.upgraded().isEmpty() && isOpen())) {
             throw new MemberRefusedException("'" + server.nodeId()
                     + "' runs an older release of BlockDB than the members, and could not apply their writes."
                     + " Upgrade it, and start it again");

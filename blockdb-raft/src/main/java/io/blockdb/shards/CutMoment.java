@@ -2,9 +2,12 @@ package io.blockdb.shards;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockInfo;
+import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
+import io.blockdb.db.Snapshot;
 import io.blockdb.service.At;
+import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Entries;
@@ -164,8 +167,28 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
 
     @Override
     public List<Table> tables(boolean sizes) throws IOException {
-        return existing(() -> reads.tables(sizes, cut)).stream()
-                .map(table -> new Table(table.info(), sizes ? table.size() : null))
-                .toList();
+        List<Reads.Table> found = existing(() -> reads.tables(sizes, cut));
+        Snapshot rules = firstShard();
+        List<Table> tables = new ArrayList<>();
+        for (Reads.Table table : found) {
+            tables.add(new Table(
+                    table.info(),
+                    sizes ? table.size() : null,
+                    rules.retention(table.info().name())));
+        }
+        return tables;
+    }
+
+    @Override
+    public List<Hold> holds() throws IOException {
+        return firstShard().holds();
+    }
+
+    /** Shard 0 decides every change of a rule or a hold, and each member has it. */
+    private Snapshot firstShard() throws IOException {
+        if (first.database().snapshot().height() < cut.height(0)) {
+            Task.await(first.awaitCurrent(Consistency.LINEARIZABLE, 0));
+        }
+        return existing(() -> first.database().snapshotAt(cut.height(0)));
     }
 }

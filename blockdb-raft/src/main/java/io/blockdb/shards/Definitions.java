@@ -7,69 +7,150 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.ShardLedger;
+import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and changes tables and indexes in all shards, each by one transaction whose home is shard 0.
+ * Creates and changes tables, indexes, retention rules and holds in all shards, each by one transaction whose home is shard 0.
  *
  * <p>Threading: any thread. Calls block.
  */
 record Definitions(Router router, Coordinator coordinator, Reads reads) {
     private static final TableName TABLES = TableName.of("_tables");
     private static final TableName INDEXES = TableName.of("_indexes");
+    private static final TableName RETENTION = TableName.of("_retention");
+    private static final TableName HOLDS = TableName.of("_holds");
 
-    /** Returns the entry in shard 0, once all shards have theirs. */
-    Commit change(Operation operation, String author) throws IOException {
-        // A table that was never created exists only in the shards that have one of its keys.
-        if (operation instanceof Operation.AlterTable alter && isOnlyUsed(alter.table())) {
-            return inAllShards(
-                    new Operation.CreateTable(alter.table(), TablePolicy.WRITE_ONCE, alter.erasable()), author);
-        }
-        if (operation instanceof Operation.CreateIndex index && !index.unique() && isOnlyUsed(index.table())) {
-            inAllShards(new Operation.CreateTable(index.table(), TablePolicy.WRITE_ONCE, false), author);
-        }
-        return inAllShards(operation, author);
-    }
-
-    private boolean isOnlyUsed(TableName name) throws IOException {
-        return !name.equals(TableName.DEFAULT)
-                && reads.tables(false, null).stream()
-                        .anyMatch(table -> table.info().name().equals(name)
-                                && !table.info().declared());
-    }
-
-    private Commit inAllShards(Operation operation, String author) throws IOException {
-        Split split = new Split(router.layout(), author, null);
-        router.all().forEach(shard -> split.write(shard, operation));
-        Committed written;
-        try {
-            written = coordinator.write(split);
-        } catch (RefusedException e) {
-            if (e.reason() == Reason.PARTLY_STORED) {
-                return existing(operation);
+    /** As {@code Store.define}. Returns the entries in shard 0, once all shards have theirs. */
+    Commit change(List<Operation> definitions, String author) throws IOException {
+        List<Operation> left = declaring(definitions);
+        raiseLevel(definitions);
+        for (; ; ) {
+            int count = left.size();
+            try {
+                return inAllShards(left, author);
+            } catch (RefusedException e) {
+                List<Integer> numbers = e.operations().stream()
+                        .map(number -> number % count)
+                        .distinct()
+                        .toList();
+                if (e.reason() != Reason.PARTLY_STORED) {
+                    throw numbers.isEmpty()
+                            ? e
+                            : new RefusedException(e.reason(), numbers, String.valueOf(e.getMessage()));
+                }
+                if (numbers.size() == count) {
+                    return existing(left.get(count - 1));
+                }
+                left = IntStream.range(0, count)
+                        .filter(i -> !numbers.contains(i))
+                        .mapToObj(left::get)
+                        .toList();
             }
-            throw e.operations().isEmpty()
-                    ? e
-                    : new RefusedException(e.reason(), List.of(0), String.valueOf(e.getMessage()));
         }
+    }
+
+    /** A table that was never created exists only in the shards that have one of its keys. So it is created now. */
+    private List<Operation> declaring(List<Operation> definitions) throws IOException {
+        TableName table = neededTable(definitions.get(0));
+        if (table == null || table.equals(TableName.DEFAULT)) {
+            return definitions;
+        }
+        TableInfo info = reads.tables(false, null).stream()
+                .map(Reads.Table::info)
+                .filter(each -> each.name().equals(table))
+                .findAny()
+                .orElse(null);
+        if (info == null && !table.isSystem()) {
+            throw new RefusedException(Reason.NO_SUCH_TABLE, List.of(0), "there is no table '" + table + "'");
+        }
+        if (info == null || info.declared()) {
+            return definitions;
+        }
+        List<Operation> all = new ArrayList<>(definitions);
+        boolean erasable =
+                all.stream().anyMatch(each -> each instanceof Operation.AlterTable alter && alter.erasable());
+        all.removeIf(Operation.AlterTable.class::isInstance);
+        all.add(0, new Operation.CreateTable(table, TablePolicy.WRITE_ONCE, erasable));
+        return all;
+    }
+
+    /** The table that must exist for a definition, or null. */
+    private static @Nullable TableName neededTable(Operation definition) {
+        if (definition instanceof Operation.AlterTable alter) {
+            return alter.table();
+        }
+        if (definition instanceof Operation.SetRetention set) {
+            return set.table();
+        }
+        if (definition instanceof Operation.PlaceHold hold) {
+            return hold.table();
+        }
+        return definition instanceof Operation.CreateIndex index && !index.unique() ? index.table() : null;
+    }
+
+    /** Shard 0 goes first. It has all members, so it refuses if any of them runs an older release. */
+    private void raiseLevel(List<Operation> definitions) throws IOException {
+        Operation.RaiseLevel raise = ShardLedger.raiseFor(definitions);
+        for (int shard : raise == null ? List.<Integer>of() : router.all()) {
+            try {
+                Commit unused = router.write(shard, Share.of(Objects.requireNonNull(raise)));
+            } catch (RefusedException e) {
+                if (e.reason() != Reason.LEVEL_CONFLICT) {
+                    throw e;
+                }
+                // The shard has a higher level already.
+            }
+        }
+    }
+
+    private Commit inAllShards(List<Operation> operations, String author) throws IOException {
+        Split split = new Split(router.layout(), author, null);
+        router.all().forEach(shard -> operations.forEach(operation -> split.write(shard, operation)));
+        Committed written = coordinator.write(split);
         Commit commit = written.commit();
         coordinator.endNow(
-                new Operation.EndPart(Objects.requireNonNull(written.transaction()), commit.sequence() + 1),
+                new Operation.EndPart(
+                        Objects.requireNonNull(written.transaction()), commit.sequence() + operations.size()),
                 split.parts());
-        return commit;
+        // The answer for a hold or an index is its own entry, also if its table was created before it.
+        int end = operations.size() - 1;
+        return operations.get(end) instanceof Operation.PlaceHold
+                        || operations.get(end) instanceof Operation.CreateIndex
+                ? new Commit(
+                        commit.sequence() + end,
+                        commit.entries() - end,
+                        commit.height(),
+                        commit.blockHash(),
+                        commit.timestamp(),
+                        commit.existing())
+                : commit;
     }
 
     private Commit existing(Operation operation) throws IOException {
-        String key = operation instanceof Operation.CreateIndex index
-                ? index.table() + "/" + index.name()
-                : (operation instanceof Operation.AlterTable alter
-                                ? alter.table()
-                                : ((Operation.CreateTable) operation).table())
-                        .toString();
-        TableName table = operation instanceof Operation.CreateIndex ? INDEXES : TABLES;
+        if (operation instanceof Operation.CreateIndex index) {
+            return existing(INDEXES, index.table() + "/" + index.name());
+        }
+        if (operation instanceof Operation.PlaceHold hold) {
+            return existing(HOLDS, hold.name());
+        }
+        if (operation instanceof Operation.SetRetention set) {
+            return existing(RETENTION, set.table().toString());
+        }
+        TableName table = operation instanceof Operation.AlterTable alter
+                ? alter.table()
+                : ((Operation.CreateTable) operation).table();
+        return existing(TABLES, table.toString());
+    }
+
+    private Commit existing(TableName table, String key) throws IOException {
         Reads.Found entry = router.read(0, source -> source.find(table, key.getBytes(UTF_8), null))
                 .orElseThrow();
         return new Commit(

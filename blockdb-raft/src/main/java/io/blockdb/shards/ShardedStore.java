@@ -4,6 +4,7 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.ShardLayout;
@@ -128,11 +129,11 @@ public final class ShardedStore implements HostedStore {
     }
 
     @Override
-    public Commit define(Operation definition, String author) throws IOException {
-        if (!(definition instanceof Operation.DeleteIndex)) {
+    public Commit define(List<Operation> definitions, String author) throws IOException {
+        if (!(definitions.get(0) instanceof Operation.DeleteIndex)) {
             first().checkRoom();
         }
-        return shards.run().define(definition, author);
+        return shards.run().define(definitions, author);
     }
 
     @Override
@@ -153,6 +154,11 @@ public final class ShardedStore implements HostedStore {
     @Override
     public TableInfo table(TableName name) throws IOException {
         return first().database().shard().table(name);
+    }
+
+    @Override
+    public RetentionRule retention(TableName name) throws IOException {
+        return first().database().retention().rule(name);
     }
 
     @Override

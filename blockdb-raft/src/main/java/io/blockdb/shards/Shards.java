@@ -180,8 +180,8 @@ public final class Shards {
     }
 
     /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */
-    Commit define(Operation operation, String author) throws IOException {
-        return new Definitions(router, coordinator, reads).change(operation, author);
+    Commit define(List<Operation> definitions, String author) throws IOException {
+        return new Definitions(router, coordinator, reads).change(definitions, author);
     }
 
     /**

@@ -33,7 +33,8 @@ class FormationTest {
                 false,
                 0,
                 MemberInfo.Details.UNKNOWN,
-                List.of());
+                List.of(),
+                MemberInfo.UNSAID_LEVEL);
     }
 
     private static MemberInfo empty(String id) {

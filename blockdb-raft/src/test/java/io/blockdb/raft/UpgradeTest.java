@@ -69,7 +69,7 @@ class UpgradeTest {
     /** What a member says, without the end that an older release does not send. */
     private static MemberInfo asOlder(MemberInfo info) throws IOException {
         byte[] said = info.encode();
-        int end = 1 + String.join(" ", info.upgraded()).length();
+        int end = 2 + String.join(" ", info.upgraded()).length();
         return MemberInfo.decode("test", Arrays.copyOf(said, said.length - end));
     }
 

@@ -200,8 +200,8 @@ final class ThreeShards implements AutoCloseable {
         return coordinator.write(Split.of(layout, batch));
     }
 
-    Commit define(Operation operation) throws IOException {
-        return new Definitions(router, coordinator, reads).change(operation, "");
+    Commit define(Operation... operations) throws IOException {
+        return new Definitions(router, coordinator, reads).change(List.of(operations), "");
     }
 
     ShardTransaction begin(String id) throws IOException {

@@ -8,6 +8,7 @@ import io.blockdb.db.commit.Appender;
 import io.blockdb.db.commit.Founding;
 import io.blockdb.db.commit.LocalReplication;
 import io.blockdb.db.commit.StoppedMember;
+import io.blockdb.db.commit.Sweeper;
 import io.blockdb.db.commit.Writes;
 import io.blockdb.db.copies.Backup;
 import io.blockdb.db.copies.ProofExport;
@@ -84,6 +85,7 @@ public final class BlockDb implements AutoCloseable {
     private final Scrubber scrubber;
     private final Signing signing;
     private final Erasing erasing;
+    private final Sweeper sweeper;
     private final StatsReader figures;
     private final BlockInfos blocks;
     private final Views views;
@@ -118,6 +120,15 @@ public final class BlockDb implements AutoCloseable {
         this.erasing = new Erasing(state, directory, options.environment().fileSystem());
         fieldIndexes.begin();
         this.figures = new StatsReader(directory, options, state, maintenance, recoveryNotes);
+        this.sweeper = new Sweeper(
+                state,
+                views,
+                blocks,
+                clock,
+                (due, reason, progress) -> erasing.await(shard.sweep(due, reason, progress)));
+        if (replication != null && options.backgroundErasure() && !options.readOnly()) {
+            sweeper.start(replication);
+        }
     }
 
     /**
@@ -352,7 +363,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        return writes.createIndex(new Operation.CreateIndex(table, name, fields, false), author);
+        return writes.define(List.of(new Operation.CreateIndex(table, name, fields, false)), author);
     }
 
     /**
@@ -363,7 +374,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createUniqueIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        return writes.createIndex(new Operation.CreateIndex(table, name, fields, true), author);
+        return writes.define(List.of(new Operation.CreateIndex(table, name, fields, true)), author);
     }
 
     /**
@@ -399,6 +410,12 @@ public final class BlockDb implements AutoCloseable {
 
     // ---- Erasing
 
+    /** The retention rules and legal holds, which decide what may be erased, and when. */
+    public Retention retention() {
+        checkOpen();
+        return new Retention(this::view, writes, sweeper);
+    }
+
     /**
      * Erases the value of one entry. From now on every read of the value throws {@link ErasedException}, also in older
      * snapshots, and a write-once key accepts no other value. When this returns, the erasure is recorded and durable.
@@ -409,7 +426,8 @@ public final class BlockDb implements AutoCloseable {
      * @param sequence sequence of the entry, as {@link #history} returns it
      * @param reason why the value is erased, at most 4,096 bytes of UTF-8. It stays in the ledger for good
      * @param author who erases the value, or an empty string
-     * @throws RefusedException if there is no such entry, if it belongs to another key, or if its value has no salt
+     * @throws RefusedException if there is no such entry, if it belongs to another key, if its value has no salt, or
+     *     if a {@link #retention} rule or a hold protects it
      */
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
         checkOpen();
@@ -861,6 +879,7 @@ public final class BlockDb implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
+        sweeper.close();
         scrubber.close();
         signing.stop();
         writes.close();

@@ -12,8 +12,10 @@ import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One operation of a batch. Clients use puts and deletes; the other operations write to system tables.
@@ -38,6 +40,75 @@ public sealed interface Operation {
 
     /** Sets whether values written to a table from now on can be erased. */
     record AlterTable(TableName table, boolean erasable) implements Operation {}
+
+    /**
+     * Changes the {@link RetentionRule} of a table. A period is in seconds, 0 for none, or {@link #UNCHANGED}.
+     */
+    record SetRetention(TableName table, long keep, long eraseAfter) implements Operation {
+        /** In place of a period: it stays as it is. */
+        public static final long UNCHANGED = -1;
+
+        /** @throws IllegalArgumentException if a period is not valid, or the two contradict each other */
+        public SetRetention {
+            RetentionRule unused = changed(RetentionRule.NONE, keep, eraseAfter);
+        }
+
+        /** The change of the periods that are not null. */
+        public static SetRetention of(TableName table, @Nullable Duration keep, @Nullable Duration eraseAfter) {
+            return new SetRetention(
+                    table,
+                    keep == null ? UNCHANGED : RetentionRule.seconds(keep),
+                    eraseAfter == null ? UNCHANGED : RetentionRule.seconds(eraseAfter));
+        }
+
+        /** @throws IllegalArgumentException if the periods would contradict each other */
+        public RetentionRule appliedTo(RetentionRule rule) {
+            return changed(rule, keep, eraseAfter);
+        }
+
+        private static RetentionRule changed(RetentionRule rule, long keep, long eraseAfter) {
+            return new RetentionRule(
+                    keep == UNCHANGED ? rule.keep() : Duration.ofSeconds(keep),
+                    eraseAfter == UNCHANGED ? rule.eraseAfter() : Duration.ofSeconds(eraseAfter));
+        }
+    }
+
+    /** Places a {@link Hold}. */
+    record PlaceHold(String name, TableName table, byte[] prefix, String reason) implements Operation {
+        private static final int PREFIX_LENGTH_MAX = 1024;
+
+        /** @throws IllegalArgumentException if the name, the prefix or the reason is not valid */
+        public PlaceHold {
+            Hold.checkName(name);
+            SystemTables.checkText("reason", reason);
+            if (reason.isBlank()) {
+                throw new IllegalArgumentException("a hold needs a reason");
+            }
+            if (prefix.length > PREFIX_LENGTH_MAX) {
+                throw new IllegalArgumentException(
+                        "the prefix must have at most " + PREFIX_LENGTH_MAX + " bytes, has " + prefix.length);
+            }
+        }
+    }
+
+    /** Releases a {@link Hold}. The reason may be empty. */
+    record ReleaseHold(String name, String reason) implements Operation {
+        /** @throws IllegalArgumentException if the name or the reason is not valid */
+        public ReleaseHold {
+            Hold.checkName(name);
+            SystemTables.checkText("reason", reason);
+        }
+    }
+
+    /**
+     * Records how far the old values of a table are erased, in one batch with the erasures.
+     *
+     * @param rule sequence of the entry in {@code _retention} that asks for them. The batch is refused if there is a newer one
+     * @param next the first sequence that was not looked at
+     * @param held the first sequence that was left out because of a hold, or -1
+     * @param seen how many entries the ledger had when the holds were read
+     */
+    record Sweep(TableName table, long rule, long next, long held, long seen) implements Operation {}
 
     /**
      * Adds a signing key to the ledger.

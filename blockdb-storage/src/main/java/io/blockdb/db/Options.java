@@ -35,6 +35,7 @@ public final class Options implements Cloneable {
     private int inlineValueLimit = 512;
     private long diskReserve = 4 << 20;
     private long scrubBytesPerSecond = 0;
+    private boolean backgroundErasure = true;
     private String ledgerName = Origin.DEFAULT_NAME;
     private String nodeName = "node1";
     private @Nullable Path signingKey = null;
@@ -372,6 +373,18 @@ public final class Options implements Cloneable {
         return copy.checked();
     }
 
+    /** Whether values are erased in the background when {@link Retention#eraseAfter} says so. Default: true. */
+    public boolean backgroundErasure() {
+        return backgroundErasure;
+    }
+
+    /** A copy with {@link #backgroundErasure} set. */
+    public Options withBackgroundErasure(boolean value) {
+        Options copy = copy();
+        copy.backgroundErasure = value;
+        return copy.checked();
+    }
+
     /** Records how long operations take. By default nothing is measured. */
     public Timings timings() {
         return timings;
@@ -449,6 +462,7 @@ public final class Options implements Cloneable {
                 + ", inlineValueLimit=" + inlineValueLimit
                 + ", diskReserve=" + diskReserve
                 + ", scrubBytesPerSecond=" + scrubBytesPerSecond
+                + ", backgroundErasure=" + backgroundErasure
                 + ", ledgerName=" + ledgerName
                 + ", nodeName=" + nodeName
                 + ", signingKey=" + signingKey

@@ -55,7 +55,17 @@ public class RefusedException extends RuntimeException {
         /** Another key has the same values in the fields of a unique index. */
         DUPLICATE_VALUE,
         /** A transaction over several shards holds a key or a table: see {@link LockedException}. */
-        LOCKED
+        LOCKED,
+        /** A retention rule or a legal hold forbids the erasure. */
+        RETAINED,
+        /** The change would shorten the time that values are kept, or contradicts the table's retention rule. */
+        RETENTION_CONFLICT,
+        /** Another hold has this name, or too many holds stand. */
+        HOLD_CONFLICT,
+        /** No hold of this name stands. */
+        NO_SUCH_HOLD,
+        /** The change needs a level of the rules that a member of the cluster is not known to have. */
+        OLDER_MEMBER
     }
 
     private final Reason reason;

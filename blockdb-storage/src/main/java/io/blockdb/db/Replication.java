@@ -44,6 +44,18 @@ public interface Replication {
      */
     void awaitAgreement(long blocks, Hash root) throws IOException;
 
+    /**
+     * Called before a batch is proposed that raises the level of the rules.
+     *
+     * @throws RefusedException if a member might not be able to apply that level
+     */
+    default void requireLevel(int level) {}
+
+    /** Whether this database does the background work that writes for all members. */
+    default boolean leads() {
+        return true;
+    }
+
     /** Names of the other nodes that keep this ledger. Each signs with keys of its own, which this database never retires. */
     Set<String> otherNodes();
 }

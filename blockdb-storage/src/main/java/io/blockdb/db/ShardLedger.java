@@ -45,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public final class ShardLedger {
+    /** The highest level of the rules that this release can apply. */
+    public static final int HIGHEST_LEVEL = LevelTable.LEVEL;
+
     /** With their pauses, these take longer than a part stays open whose coordinator has failed. */
     private static final int ERASE_ATTEMPTS = 500;
 
@@ -86,6 +89,22 @@ public final class ShardLedger {
                         new Operation.RaiseLevel(ShardsTable.LEVEL, LevelTable.WRITER),
                         new Operation.DeclareShards(layout)),
                 "");
+    }
+
+    /** What every shard must commit before some definitions, or null if the level of a new shard is enough. */
+    public static Operation.@Nullable RaiseLevel raiseFor(List<Operation> definitions) {
+        int level = LevelTable.neededBy(definitions);
+        return level > ShardsTable.LEVEL ? new Operation.RaiseLevel(level, LevelTable.WRITER) : null;
+    }
+
+    /** The level of the rules that this ledger has reached. */
+    public int level() {
+        return state.level();
+    }
+
+    /** As {@code Store.define}, for this ledger alone. */
+    public Commit define(List<Operation> definitions, String author) throws IOException {
+        return writes.define(definitions, author);
     }
 
     /** The properties of a table, whether it was created or not. */
@@ -186,14 +205,7 @@ public final class ShardLedger {
      * @throws LockedException if such a part does not end in time
      */
     Commit erase(List<Long> sequences, String reason, String author) throws IOException {
-        List<Operation> all = new ArrayList<>();
-        for (long sequence : sequences) {
-            all.add(new Operation.Erase(sequence, reason));
-            long first = firstCopyOf(sequence);
-            if (first != sequence) {
-                all.add(new Operation.Erase(first, reason));
-            }
-        }
+        List<Operation> all = erasures(sequences, reason);
         for (int attempt = 1; ; attempt++) {
             try {
                 return writes.system(all, author);
@@ -204,6 +216,25 @@ public final class ShardLedger {
                 LockSupport.parkNanos(ERASE_PAUSE_NANOS);
             }
         }
+    }
+
+    /** As {@link #erase} for a step of the background erasure, which does not wait for open parts. */
+    Commit sweep(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException {
+        List<Operation> all = erasures(sequences, reason);
+        all.add(progress);
+        return writes.system(all, "");
+    }
+
+    private List<Operation> erasures(List<Long> sequences, String reason) throws IOException {
+        List<Operation> all = new ArrayList<>();
+        for (long sequence : sequences) {
+            all.add(new Operation.Erase(sequence, reason));
+            long first = firstCopyOf(sequence);
+            if (first != sequence) {
+                all.add(new Operation.Erase(first, reason));
+            }
+        }
+        return all;
     }
 
     /** The first entry that has the value of an entry: its intention if a part has written it, and otherwise itself. */

@@ -4,6 +4,7 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.Search;
+import io.blockdb.db.state.RetentionReader;
 import io.blockdb.db.state.View;
 import io.blockdb.db.state.Views;
 import java.io.IOException;
@@ -140,6 +141,16 @@ public final class Snapshot {
     /** All tables that were created or have entries, and {@code default}, sorted by name. */
     public List<TableInfo> tables() throws IOException {
         return view.tables();
+    }
+
+    /** The retention rule of a table; {@link RetentionRule#NONE} if it has none. */
+    public RetentionRule retention(TableName table) throws IOException {
+        return RetentionReader.rule(view, table);
+    }
+
+    /** The legal holds that stand, sorted by name. */
+    public List<Hold> holds() throws IOException {
+        return RetentionReader.holds(view);
     }
 
     /**

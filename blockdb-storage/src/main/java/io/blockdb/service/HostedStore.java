@@ -1,6 +1,7 @@
 package io.blockdb.service;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TransactionOutcome;
 import io.blockdb.db.WriteBatch;
@@ -25,6 +26,9 @@ public interface HostedStore extends Store {
 
     /** The properties of a table as this process knows them now, whether the table was created or not. */
     TableInfo table(TableName name) throws IOException;
+
+    /** The retention rule of a table, as this process knows it. */
+    RetentionRule retention(TableName name) throws IOException;
 
     /** Whether a table has a unique index, so that a put may be refused because of its value. */
     boolean hasUniqueIndex(TableName table) throws IOException;

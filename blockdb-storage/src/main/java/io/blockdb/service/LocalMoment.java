@@ -5,6 +5,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Cursor;
 import io.blockdb.db.HistoryPage;
 import io.blockdb.db.Hits;
+import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
@@ -110,8 +111,14 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
     public List<Table> tables(boolean sizes) throws IOException {
         List<Table> tables = new ArrayList<>();
         for (TableInfo table : snapshot.tables()) {
-            tables.add(new Table(table, sizes ? TableSize.of(db, table.name()) : null));
+            tables.add(
+                    new Table(table, sizes ? TableSize.of(db, table.name()) : null, snapshot.retention(table.name())));
         }
         return tables;
+    }
+
+    @Override
+    public List<Hold> holds() throws IOException {
+        return snapshot.holds();
     }
 }

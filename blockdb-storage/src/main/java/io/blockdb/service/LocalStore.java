@@ -6,6 +6,7 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.Commit;
 import io.blockdb.db.LedgerFeed;
 import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.Transaction;
@@ -103,28 +104,12 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
-    public Commit define(Operation definition, String author) throws IOException {
+    public Commit define(List<Operation> definitions, String author) throws IOException {
         BlockDb db = replica.database();
-        if (!(definition instanceof Operation.DeleteIndex)) {
+        if (!(definitions.get(0) instanceof Operation.DeleteIndex)) {
             replica.checkRoom();
         }
-        return Task.await(explained(replica, db, Task.now(() -> define(db, definition, author))));
-    }
-
-    private static Commit define(BlockDb db, Operation definition, String author) throws IOException {
-        if (definition instanceof Operation.CreateTable create) {
-            return db.createTable(create.table(), create.policy(), create.erasable(), author);
-        }
-        if (definition instanceof Operation.AlterTable alter) {
-            return db.alterTable(alter.table(), alter.erasable(), author);
-        }
-        if (definition instanceof Operation.CreateIndex index) {
-            return index.unique()
-                    ? db.createUniqueIndex(index.table(), index.name(), index.fields(), author)
-                    : db.createIndex(index.table(), index.name(), index.fields(), author);
-        }
-        Operation.DeleteIndex index = (Operation.DeleteIndex) definition;
-        return db.deleteIndex(index.table(), index.name(), author);
+        return Task.await(explained(replica, db, Task.now(() -> db.shard().define(definitions, author))));
     }
 
     @Override
@@ -145,6 +130,11 @@ public final class LocalStore implements HostedStore {
     @Override
     public TableInfo table(TableName name) throws IOException {
         return replica.database().shard().table(name);
+    }
+
+    @Override
+    public RetentionRule retention(TableName name) throws IOException {
+        return replica.database().retention().rule(name);
     }
 
     @Override

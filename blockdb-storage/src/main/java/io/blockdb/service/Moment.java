@@ -1,8 +1,10 @@
 package io.blockdb.service;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
 import io.blockdb.db.TableInfo;
@@ -78,6 +80,9 @@ public interface Moment {
      */
     List<Table> tables(boolean sizes) throws IOException;
 
+    /** The legal holds that stand, sorted by name. */
+    List<Hold> holds() throws IOException;
+
     /**
      * A part of the history of a key.
      *
@@ -91,6 +96,7 @@ public interface Moment {
      *
      * @param info its properties
      * @param size null if it was not asked for, or if the caller may not know it
+     * @param retention how long its values stay
      */
-    record Table(TableInfo info, @Nullable TableSize size) {}
+    record Table(TableInfo info, @Nullable TableSize size, RetentionRule retention) {}
 }

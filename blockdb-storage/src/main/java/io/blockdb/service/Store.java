@@ -6,6 +6,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.WriteBatch;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -35,12 +36,19 @@ public interface Store {
     /** As {@link BlockDb#expiryAfter}. */
     long expiryAfter(Duration lifetime) throws IOException;
 
+    /** As {@link #define(List, String)}, for one definition. */
+    default Commit define(Operation definition, String author) throws IOException {
+        return define(List.of(definition), author);
+    }
+
     /**
-     * Creates or alters a table, or creates or deletes an index. Returns once that is durable.
+     * Changes a table, an index or a hold, whole or not at all. What is in force already is not written again. Returns
+     * once the change is durable.
      *
-     * @param definition an {@link Operation.CreateTable}, {@link Operation.AlterTable}, {@link Operation.CreateIndex}
-     *     or {@link Operation.DeleteIndex}
-     * @return its entry in the first ledger
+     * @param definitions what to change of one table, in order: {@link Operation.CreateTable} or {@link
+     *     Operation.AlterTable}, and {@link Operation.SetRetention}. Or one {@link Operation.CreateIndex}, {@link
+     *     Operation.DeleteIndex}, {@link Operation.PlaceHold} or {@link Operation.ReleaseHold}
+     * @return its entries in the first ledger
      */
-    Commit define(Operation definition, String author) throws IOException;
+    Commit define(List<Operation> definitions, String author) throws IOException;
 }

@@ -124,6 +124,45 @@ class ForgedRulesTest {
         assertEquals(5, failure.height());
     }
 
+    private static BlockEntry rule(long keep) {
+        return put(SystemTables.RETENTION, "vault", bytes("{\"keep\":" + keep + ",\"erase_after\":0}"));
+    }
+
+    /** A hold on the keys of the vault that begin with "sec". */
+    private static BlockEntry hold(String state) {
+        return put(
+                SystemTables.HOLDS,
+                "h",
+                bytes("{\"table\":\"vault\",\"prefix\":\"c2Vj\",\"reason\":\"r\",\"state\":\"" + state + "\"}"));
+    }
+
+    @Test
+    void whatRetentionAndHoldsForbid() throws IOException {
+        BlockEntry level = put(SystemTables.FORMAT, "level", LevelTable.value(7, "w"));
+        BlockEntry erasure = entry(
+                EntryLeaf.KIND_PUT,
+                SystemTables.ERASURES,
+                SystemTables.erasureKey(salted),
+                ErasuresTable.value(VAULT, bytes("secret"), "forged"),
+                NOTHING,
+                0);
+        refused("erased although table 'vault' keeps its values for 60s", level, rule(60), erasure);
+        refused("erased although hold 'h' covers its key", level, hold("active"), erasure, hold("released"));
+        refused("can only grow, and cannot become 59s", level, rule(60), rule(59));
+        refused("is placed while it stands", level, hold("active"), hold("active"));
+        refused("no such hold stands", level, hold("released"));
+        refused("does not parse", level, rule(-1));
+        refused("needs level 7", rule(60));
+        refused(
+                "next <= seen",
+                level,
+                put(SystemTables.SWEEPS, "vault", bytes("{\"next\":999,\"held\":-1,\"seen\":999}")));
+        assertEquals(
+                List.of(),
+                verify(with(level, hold("active"), hold("released"), erasure, hold("active"), rule(60)))
+                        .failures());
+    }
+
     @Test
     void whatTwoPhaseCommitForbids() throws IOException {
         refused(

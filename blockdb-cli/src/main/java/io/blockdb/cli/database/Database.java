@@ -1,6 +1,7 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;
@@ -57,9 +58,14 @@ public interface Database {
         return Task.await(writable().write(batch, Runnable::run)).commit();
     }
 
-    /** As {@link Store#define}. */
+    /** As {@link Store#define(Operation, String)}. */
     default Commit define(Operation definition) throws IOException {
-        return writable().define(definition, "");
+        return define(List.of(definition));
+    }
+
+    /** As {@link Store#define(List, String)}. */
+    default Commit define(List<Operation> definitions) throws IOException {
+        return writable().define(definitions, "");
     }
 
     /** As {@link Store#expiryAfter}. May be called from any thread. */
@@ -76,6 +82,11 @@ public interface Database {
     ErasedValue erase(
             TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
             throws IOException;
+
+    /** As {@link io.blockdb.db.Retention#eraseDue}. A server does that by itself. */
+    default long eraseDue() throws IOException {
+        throw new NotAllowedException("old values are erased on request only in a directory, outside of a transaction");
+    }
 
     /** Visits the erasures in the order of the erased sequences. */
     void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException;

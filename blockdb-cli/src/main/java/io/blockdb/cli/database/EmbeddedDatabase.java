@@ -114,6 +114,11 @@ public final class EmbeddedDatabase implements Database, Replica {
     }
 
     @Override
+    public long eraseDue() throws IOException {
+        return db.retention().eraseDue();
+    }
+
+    @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
         beforeReading.run();
         db.erasures(pendingOnly, visitor);

@@ -2,6 +2,7 @@ package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.NotAllowedException;
+import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Detail;
@@ -53,5 +54,10 @@ record TransactionMoment(Moment outside, Tx transaction) implements Moment {
     @Override
     public List<Table> tables(boolean sizes) throws IOException {
         return outside.tables(sizes);
+    }
+
+    @Override
+    public List<Hold> holds() throws IOException {
+        return outside.holds();
     }
 }

@@ -10,6 +10,7 @@ import io.blockdb.cli.frame.Limits;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
@@ -54,7 +55,8 @@ import picocli.CommandLine.Parameters;
             "  blockdb-cli erase user/7 --table people --sequence 4711 --reason \"requested by the customer\"",
             "  blockdb-cli erase user/7 --table people           lists the sequence numbers of the key",
             "  blockdb-cli erase --list --output csv             all erasures",
-            "  blockdb-cli erase --pending                       erasures whose bytes may still be on the disk"
+            "  blockdb-cli erase --pending                       erasures whose bytes may still be on the disk",
+            "  blockdb-cli erase --due                           all that is older than its table's --erase-after"
         })
 public final class EraseCommand extends BaseCommand {
     private static final int WAIT_MAX = 600;
@@ -134,6 +136,12 @@ public final class EraseCommand extends BaseCommand {
     @Option(names = "--pending", description = "List the erasures whose bytes may still be on the disk.")
     private boolean pending;
 
+    @Option(
+            names = "--due",
+            description =
+                    "Erase all values that are older than their table's --erase-after. A server does that itself.")
+    private boolean due;
+
     /** The result of an erasure. */
     private record Done(Commit commit, ErasureCopies copies, List<ErasedValue.Member> members, List<Path> purged) {}
 
@@ -150,6 +158,9 @@ public final class EraseCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
+        if (due) {
+            return eraseDue(format);
+        }
         if (list || pending) {
             if (written != null || sequence != null || reason != null || purge) {
                 throw new UsageException((list ? "--list" : "--pending") + " only lists: it takes no KEY, --sequence,"
@@ -183,6 +194,30 @@ public final class EraseCommand extends BaseCommand {
             throw new UsageException("--author: a server records the logged-in principal as the author");
         }
         return erase(given, name, key, sequence, why, format);
+    }
+
+    private int eraseDue(OutputFormat format) throws IOException {
+        if (written != null
+                || table.given()
+                || sequence != null
+                || reason != null
+                || !author.isEmpty()
+                || purge
+                || list
+                || pending) {
+            throw new UsageException(
+                    "--due follows the rules of all tables: it takes no KEY, and no option but --output");
+        }
+        root().requireDirectory("--due", "a server erases old values by itself");
+        long erased = database().signing(Database::eraseDue);
+        if (format == OutputFormat.TABLE) {
+            out().line("Erased " + Counts.format(erased) + (erased == 1 ? " value" : " values"));
+        } else {
+            try (Rows rows = Rows.of(format, session(), List.of(Column.number("erased", "")))) {
+                rows.add(erased);
+            }
+        }
+        return ExitCode.DONE;
     }
 
     private int print(OutputFormat format) throws IOException {

@@ -71,7 +71,8 @@ public final class EngineSettings {
      * @throws UsageException if one of them is invalid
      */
     public Options options(Streams streams) {
-        Options options = Options.defaults();
+        // A command must not erase anything on the side, least of all one that is about to place a hold.
+        Options options = Options.defaults().withBackgroundErasure(false);
         options = set(streams, "wal-sync-interval", walSyncInterval, options, EngineSettings::milliseconds);
         options = set(streams, "memtable-size", memtableSize, options, text -> {
             long size = Sizes.parse(text);

@@ -6,14 +6,19 @@ import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.service.TableDefinitions;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
@@ -31,7 +36,8 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  blockdb-cli table create invoices",
             "  blockdb-cli table create sessions --policy versioned",
-            "  blockdb-cli table create people --policy versioned --erasable"
+            "  blockdb-cli table create people --policy versioned --erasable",
+            "  blockdb-cli table create contracts --erasable --keep 10y --erase-after 11y"
         })
 final class TableCreateCommand extends BaseCommand {
     @Parameters(index = "0", paramLabel = "NAME", description = "The table's name, at most 255 bytes.")
@@ -58,6 +64,9 @@ final class TableCreateCommand extends BaseCommand {
     @Option(names = "--erasable", description = "Store each value with a salt, so that it can be erased later.")
     private boolean erasable;
 
+    @Mixin
+    private RetentionOptions retention;
+
     @Override
     protected List<OutputFormat> formats() {
         return SENTENCE;
@@ -68,7 +77,14 @@ final class TableCreateCommand extends BaseCommand {
         OutputFormat format = format();
         TableName table = TableOption.parseWritable(name);
         TablePolicy chosen = policy(policy);
-        Commit commit = database().writing(db -> db.define(new Operation.CreateTable(table, chosen, erasable)));
+        if (!erasable
+                && !Objects.requireNonNullElse(retention.eraseAfter(), Duration.ZERO)
+                        .isZero()) {
+            throw new UsageException("--erase-after needs --erasable");
+        }
+        List<Operation> definitions = TableDefinitions.create(
+                new Operation.CreateTable(table, chosen, erasable), retention.keep(), retention.eraseAfter());
+        Commit commit = database().writing(db -> db.define(definitions));
         String sentence = commit.existing() ? "Table %s already exists" : "Successfully created table %s";
         TableChange.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;

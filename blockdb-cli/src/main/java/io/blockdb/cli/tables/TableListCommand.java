@@ -8,10 +8,13 @@ import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.service.Moment;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -48,6 +51,9 @@ final class TableListCommand extends BaseCommand {
             Column.number("entries", "ENTRIES"),
             Column.flag("entries_estimated", "ESTIMATED"));
 
+    private static final List<Column> PERIODS =
+            List.of(Column.text("keep", "KEEP"), Column.text("erase_after", "ERASE AFTER"));
+
     @Override
     protected List<OutputFormat> formats() {
         return RECORDS;
@@ -63,25 +69,31 @@ final class TableListCommand extends BaseCommand {
         List<Moment.Table> tables = db.now().tables(true);
         boolean shown = format == OutputFormat.TABLE;
         List<Column> columns = format == OutputFormat.RAW ? COLUMNS.subList(0, RAW_COLUMNS) : COLUMNS;
-        try (Rows rows = Rows.of(format, session(), shown ? SHOWN : columns)) {
+        // The periods are listed only if a table has one.
+        boolean periods = format != OutputFormat.RAW
+                && tables.stream().anyMatch(table -> !table.retention().equals(RetentionRule.NONE));
+        List<Column> all = new ArrayList<>(shown ? SHOWN : columns);
+        if (periods) {
+            all.addAll(PERIODS);
+        }
+        try (Rows rows = Rows.of(format, session(), all)) {
             for (Moment.Table listed : tables) {
                 TableInfo table = listed.info();
-                String name = table.name().toString();
-                String policy = table.policy().toString();
                 TableSize size = listed.size();
+                List<@Nullable Object> row = new ArrayList<>(
+                        List.of(table.name().toString(), table.policy().toString(), table.erasable()));
+                row.add(shown ? creation(table) : table.declared());
                 if (shown) {
-                    rows.add(name, policy, table.erasable(), creation(table), size == null ? null : text(size));
-                } else if (format == OutputFormat.RAW) {
-                    rows.add(name, policy, table.erasable(), table.declared());
-                } else {
-                    rows.add(
-                            name,
-                            policy,
-                            table.erasable(),
-                            table.declared(),
-                            size == null ? null : size.entries(),
-                            size == null ? null : size.estimated());
+                    row.add(size == null ? null : text(size));
+                } else if (format != OutputFormat.RAW) {
+                    row.add(size == null ? null : size.entries());
+                    row.add(size == null ? null : size.estimated());
                 }
+                if (periods) {
+                    row.add(text(listed.retention().keep()));
+                    row.add(text(listed.retention().eraseAfter()));
+                }
+                rows.add(row.toArray());
             }
         }
         return ExitCode.DONE;
@@ -93,5 +105,9 @@ final class TableListCommand extends BaseCommand {
 
     private static String text(TableSize size) {
         return (size.estimated() ? "~" : "") + Counts.format(size.entries());
+    }
+
+    private static @Nullable String text(Duration period) {
+        return period.isZero() ? null : RetentionRule.text(period);
     }
 }

@@ -6,9 +6,11 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Erasure;
+import io.blockdb.db.Hold;
 import io.blockdb.db.IndexInfo;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.RootClaim;
-import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
@@ -23,19 +25,85 @@ import org.jspecify.annotations.Nullable;
 public final class AdminCalls {
     private AdminCalls() {}
 
-    /** Creates a table. Creating it again in the same way changes nothing. */
-    public static Call<Fields> createTable(String table, TablePolicy policy, boolean erasable) {
-        return done(Request.post("/api/v1/tables", Request.Repeat.SAFE_WRITE, json -> {
-            json.writeStringField("name", table);
-            json.writeStringField("policy", policy.toString());
-            json.writeBooleanField("erasable", erasable);
+    /**
+     * Creates or alters a table. Creating it again in the same way changes nothing. A late repetition of anything else
+     * could undo a change that somebody else has made.
+     *
+     * @param definitions as {@link io.blockdb.service.TableDefinitions} makes them
+     */
+    public static Call<Fields> defineTable(List<Operation> definitions) {
+        byte[] body = JsonTree.write(json -> {
+            for (Operation definition : definitions) {
+                fields(json, definition);
+            }
+        });
+        Operation first = definitions.get(0);
+        if (first instanceof Operation.CreateTable) {
+            return done(new Request("POST", "/api/v1/tables", body, Request.Repeat.SAFE_WRITE));
+        }
+        TableName table =
+                first instanceof Operation.AlterTable alter ? alter.table() : ((Operation.SetRetention) first).table();
+        return done(
+                new Request("PATCH", "/api/v1/tables", body, Request.Repeat.UNSAFE_WRITE).segment(table.toString()));
+    }
+
+    private static void fields(JsonGenerator json, Operation definition) throws IOException {
+        if (definition instanceof Operation.CreateTable create) {
+            json.writeStringField("name", create.table().toString());
+            json.writeStringField("policy", create.policy().toString());
+            json.writeBooleanField("erasable", create.erasable());
+        } else if (definition instanceof Operation.AlterTable alter) {
+            json.writeBooleanField("erasable", alter.erasable());
+        } else {
+            Operation.SetRetention set = (Operation.SetRetention) definition;
+            period(json, "keep", set.keep());
+            period(json, "erase_after", set.eraseAfter());
+        }
+    }
+
+    private static void period(JsonGenerator json, String field, long seconds) throws IOException {
+        if (seconds != Operation.SetRetention.UNCHANGED) {
+            json.writeStringField(field, RetentionRule.text(Duration.ofSeconds(seconds)));
+        }
+    }
+
+    /** Places a hold. Placing it again changes nothing. */
+    public static Call<Fields> placeHold(Operation.PlaceHold hold) {
+        return done(Request.post("/api/v1/holds", Request.Repeat.SAFE_WRITE, json -> {
+            json.writeStringField("name", hold.name());
+            json.writeStringField("table", hold.table().toString());
+            json.writeStringField("prefix", Request.base64(hold.prefix()));
+            json.writeStringField("encoding", "base64");
+            json.writeStringField("reason", hold.reason());
         }));
     }
 
-    /** Alters a table. A late repetition could undo a change that somebody else has made. */
-    public static Call<Fields> alterTable(String table, boolean erasable) {
-        byte[] body = JsonTree.write(json -> json.writeBooleanField("erasable", erasable));
-        return done(new Request("PATCH", "/api/v1/tables", body, Request.Repeat.UNSAFE_WRITE).segment(table));
+    /** Releases a hold. A late repetition could release a newer one of the same name. */
+    public static Call<Fields> releaseHold(Operation.ReleaseHold hold) {
+        return done(Request.post(
+                "/api/v1/holds/" + hold.name() + "/release",
+                Request.Repeat.UNSAFE_WRITE,
+                json -> json.writeStringField("reason", hold.reason())));
+    }
+
+    /**
+     * The holds that stand.
+     *
+     * @param at a moment, or null for the present
+     */
+    public static Call<List<Hold>> holds(@Nullable Object at) {
+        return Request.get("/api/v1/holds")
+                .with("at", at)
+                .reading(all -> all.objects(
+                        "holds",
+                        each -> new Hold(
+                                each.text("name"),
+                                TableName.of(each.text("table")),
+                                each.bytes("prefix"),
+                                each.text("reason"),
+                                each.text("author"),
+                                each.count("timestamp"),
+                                each.count("sequence_number"))));
     }
 
     /** Declares an index, which the server builds in the background. Declaring it again changes nothing. */

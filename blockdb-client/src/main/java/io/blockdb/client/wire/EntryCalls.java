@@ -2,6 +2,7 @@ package io.blockdb.client.wire;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
@@ -82,7 +83,15 @@ public final class EntryCalls {
     private static Moment.Table table(Fields table) throws IOException {
         return new Moment.Table(
                 tableInfo(table),
-                table.has("entries") ? new TableSize(table.count("entries"), table.truth("entries_estimated")) : null);
+                table.has("entries") ? new TableSize(table.count("entries"), table.truth("entries_estimated")) : null,
+                retention(table));
+    }
+
+    /** Reads the retention rule of a table. */
+    public static RetentionRule retention(Fields table) throws IOException {
+        return new RetentionRule(
+                RetentionRule.period(table.text("keep", "off")),
+                RetentionRule.period(table.text("erase_after", "off")));
     }
 
     /** Reads the properties of a table. */

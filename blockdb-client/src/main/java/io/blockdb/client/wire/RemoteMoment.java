@@ -5,6 +5,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Hits;
+import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
@@ -110,6 +111,11 @@ final class RemoteMoment implements Moment {
     @Override
     public List<Table> tables(boolean sizes) throws IOException {
         return listTables(sizes).tables();
+    }
+
+    @Override
+    public List<Hold> holds() throws IOException {
+        return ask(AdminCalls.holds(cut));
     }
 
     @Override

@@ -120,17 +120,19 @@ public final class RemoteStore implements Store {
     }
 
     @Override
-    public Commit define(Operation definition, String author) throws IOException {
+    public Commit define(List<Operation> definitions, String author) throws IOException {
+        Operation first = definitions.get(0);
         Call<Fields> call;
-        if (definition instanceof Operation.CreateTable create) {
-            call = AdminCalls.createTable(create.table().toString(), create.policy(), create.erasable());
-        } else if (definition instanceof Operation.AlterTable alter) {
-            call = AdminCalls.alterTable(alter.table().toString(), alter.erasable());
-        } else if (definition instanceof Operation.CreateIndex index) {
+        if (first instanceof Operation.CreateIndex index) {
             call = AdminCalls.createIndex(index.table().toString(), index.name(), index.fields(), index.unique());
-        } else {
-            Operation.DeleteIndex index = (Operation.DeleteIndex) definition;
+        } else if (first instanceof Operation.DeleteIndex index) {
             call = AdminCalls.deleteIndex(index.table().toString(), index.name());
+        } else if (first instanceof Operation.PlaceHold hold) {
+            call = AdminCalls.placeHold(hold);
+        } else if (first instanceof Operation.ReleaseHold hold) {
+            call = AdminCalls.releaseHold(hold);
+        } else {
+            call = AdminCalls.defineTable(definitions);
         }
         return ask(call.map(AdminCalls::commit));
     }

@@ -69,6 +69,10 @@ public final class ProposalCodec {
     private static final int END_PART = 25;
     private static final int DECLARE_SHARDS = 26;
     private static final int CURRENT_RULES = 27;
+    private static final int SET_RETENTION = 28;
+    private static final int PLACE_HOLD = 29;
+    private static final int RELEASE_HOLD = 30;
+    private static final int SWEEP = 31;
 
     private ProposalCodec() {}
 
@@ -169,6 +173,22 @@ public final class ProposalCodec {
         } else if (operation instanceof Operation.DeleteIndex delete) {
             out.u8(DELETE_INDEX).text(delete.table().toString());
             out.text(delete.name());
+        } else {
+            writeOfRetention(out, operation);
+        }
+    }
+
+    private static void writeOfRetention(ByteWriter out, Operation operation) {
+        if (operation instanceof Operation.SetRetention set) {
+            out.u8(SET_RETENTION).text(set.table().toString()).i64(set.keep()).i64(set.eraseAfter());
+        } else if (operation instanceof Operation.PlaceHold place) {
+            out.u8(PLACE_HOLD).text(place.name()).text(place.table().toString());
+            out.sized(place.prefix()).text(place.reason());
+        } else if (operation instanceof Operation.ReleaseHold release) {
+            out.u8(RELEASE_HOLD).text(release.name()).text(release.reason());
+        } else if (operation instanceof Operation.Sweep sweep) {
+            out.u8(SWEEP).text(sweep.table().toString());
+            out.i64(sweep.rule()).i64(sweep.next()).i64(sweep.held()).i64(sweep.seen());
         } else {
             writeOfShards(out, operation);
         }
@@ -301,6 +321,10 @@ public final class ProposalCodec {
             case CREATE_INDEX -> new Operation.CreateIndex(table(in), in.text(), in.text(), false);
             case CREATE_UNIQUE_INDEX -> new Operation.CreateIndex(table(in), in.text(), in.text(), true);
             case DELETE_INDEX -> new Operation.DeleteIndex(table(in), in.text());
+            case SET_RETENTION -> new Operation.SetRetention(table(in), in.i64(), in.i64());
+            case PLACE_HOLD -> new Operation.PlaceHold(in.text(), table(in), in.sized(), in.text());
+            case RELEASE_HOLD -> new Operation.ReleaseHold(in.text(), in.text());
+            case SWEEP -> new Operation.Sweep(table(in), in.i64(), in.i64(), in.i64(), in.i64());
             case PREPARE -> new Operation.Prepare(in.text(), LedgerId.of(in.bytes(LedgerId.LENGTH)), in.i64());
             case DECIDE -> new Operation.Decide(in.text(), parts(in));
             case END_PART -> new Operation.EndPart(in.text(), in.i64());

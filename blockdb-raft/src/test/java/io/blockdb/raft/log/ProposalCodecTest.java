@@ -113,6 +113,26 @@ class ProposalCodecTest {
     }
 
     @Test
+    void retentionHasFixedBytes() throws IOException {
+        List<Operation> operations = List.of(
+                new Operation.SetRetention(NOTES, 1, -1),
+                new Operation.PlaceHold("h", NOTES, new byte[] {9}, "r"),
+                new Operation.ReleaseHold("h", ""),
+                new Operation.Sweep(NOTES, 1, 2, -1, 3));
+        byte[] bytes = encode(List.of(new Batch("", operations, Collections.nCopies(4, Batch.NO_SALT), null)));
+        assertEquals(
+                "01000004"
+                        + "1c056e6f7465730000000000000001ffffffffffffffff00"
+                        + "1d0168056e6f7465730109017200"
+                        + "1e01680000"
+                        + "1f056e6f74657300000000000000010000000000000002ffffffffffffffff000000000000000300",
+                HexFormat.of().formatHex(bytes, ProposalHead.LENGTH, bytes.length));
+        ByteReader in = reader(bytes);
+        ProposalHead.read(in);
+        assertEquals(HexFormat.of().formatHex(bytes), HexFormat.of().formatHex(encode(ProposalCodec.read(in))));
+    }
+
+    @Test
     void conditionsComeBeforeTheOperations() throws IOException {
         byte[] bytes = encode(List.of(conditions().get(0).byFormerRules()));
         assertEquals(

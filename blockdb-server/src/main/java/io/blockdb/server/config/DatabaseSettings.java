@@ -133,6 +133,13 @@ final class DatabaseSettings {
             Kinds.size(0, TB, false),
             "0B",
             "Rate at which the database is continuously verified in the background. \"0B\" turns it off.");
+    static final Setting<Boolean> BACKGROUND_ERASURE = new Setting<>(
+            SECTION,
+            "background_erasure",
+            Kinds.yesOrNo(),
+            "true",
+            "Whether the server erases values that are older than their table's --erase-after. Switch it off on all",
+            "members after a restore, until the legal holds are placed again.");
     static final Setting<Optional<Path>> BACKUP_DIR = new Setting<>(
             SECTION,
             "backup_dir",
@@ -160,6 +167,7 @@ final class DatabaseSettings {
             CHECKPOINT_INTERVAL,
             CHECKPOINT_AT_CLOSE,
             SCRUB_BYTES_PER_SECOND,
+            BACKGROUND_ERASURE,
             BACKUP_DIR);
 
     private DatabaseSettings() {}
@@ -185,6 +193,7 @@ final class DatabaseSettings {
                 values.get(CHECKPOINT_INTERVAL),
                 values.get(CHECKPOINT_AT_CLOSE),
                 values.get(SCRUB_BYTES_PER_SECOND),
+                values.get(BACKGROUND_ERASURE),
                 values.get(BACKUP_DIR).orElse(null));
     }
 }

@@ -55,6 +55,7 @@ public record ServerConfig(
      * @param checkpointInterval as {@link Options#checkpointIntervalMillis}
      * @param checkpointAtClose as {@link Options#checkpointAtClose}
      * @param scrubBytesPerSecond as {@link Options#scrubBytesPerSecond}
+     * @param backgroundErasure as {@link Options#backgroundErasure}
      * @param backupDir directory for backups that clients request; null: such requests are refused
      */
     public record Database(
@@ -77,6 +78,7 @@ public record ServerConfig(
             Duration checkpointInterval,
             boolean checkpointAtClose,
             long scrubBytesPerSecond,
+            boolean backgroundErasure,
             @Nullable Path backupDir) {}
 
     /**
@@ -409,6 +411,7 @@ public record ServerConfig(
                 .withCheckpointIntervalMillis(database.checkpointInterval.toMillis())
                 .withCheckpointAtClose(database.checkpointAtClose)
                 .withScrubBytesPerSecond(database.scrubBytesPerSecond)
+                .withBackgroundErasure(database.backgroundErasure)
                 .withLedgerName(cluster.name)
                 .withNodeName(cluster.nodeId);
     }

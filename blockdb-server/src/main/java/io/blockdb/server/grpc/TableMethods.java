@@ -1,26 +1,38 @@
 package io.blockdb.server.grpc;
 
+import com.google.protobuf.ByteString;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
+import io.blockdb.db.Hold;
 import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Moment;
+import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
 import io.blockdb.service.Written;
 import io.blockdb.v1.AlterTableRequest;
 import io.blockdb.v1.AlterTableResponse;
 import io.blockdb.v1.CreateTableRequest;
 import io.blockdb.v1.CreateTableResponse;
+import io.blockdb.v1.ListHoldsRequest;
+import io.blockdb.v1.ListHoldsResponse;
 import io.blockdb.v1.ListTablesRequest;
 import io.blockdb.v1.ListTablesResponse;
+import io.blockdb.v1.PlaceHoldRequest;
+import io.blockdb.v1.PlaceHoldResponse;
 import io.blockdb.v1.Policy;
+import io.blockdb.v1.ReleaseHoldRequest;
+import io.blockdb.v1.ReleaseHoldResponse;
 import io.blockdb.v1.Table;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
-/** Lists, creates and alters tables. */
+/** Lists, creates and alters tables, and their legal holds. */
 final class TableMethods {
     private TableMethods() {}
 
@@ -37,7 +49,16 @@ final class TableMethods {
                         Method.named("AlterTable"),
                         Method.Access.WRITE,
                         AlterTableRequest.parser(),
-                        TableMethods::alter));
+                        TableMethods::alter),
+                Method.unary(
+                        Method.named("ListHolds"), Method.Access.READ, ListHoldsRequest.parser(), TableMethods::holds),
+                Method.unary(
+                        Method.named("PlaceHold"), Method.Access.WRITE, PlaceHoldRequest.parser(), TableMethods::place),
+                Method.unary(
+                        Method.named("ReleaseHold"),
+                        Method.Access.WRITE,
+                        ReleaseHoldRequest.parser(),
+                        TableMethods::release));
     }
 
     private static CompletableFuture<ListTablesResponse> list(Call call, ListTablesRequest request) throws IOException {
@@ -52,7 +73,9 @@ final class TableMethods {
                                 table.info().policy() == TablePolicy.VERSIONED
                                         ? Policy.POLICY_VERSIONED
                                         : Policy.POLICY_WRITE_ONCE)
-                        .setErasable(table.info().erasable());
+                        .setErasable(table.info().erasable())
+                        .setKeep(text(table.retention().keep()))
+                        .setEraseAfter(text(table.retention().eraseAfter()));
                 answer.addTables(
                         table.size() == null
                                 ? shown
@@ -69,19 +92,73 @@ final class TableMethods {
             case POLICY_VERSIONED -> TablePolicy.VERSIONED;
             case UNRECOGNIZED -> throw Asked.unknown("policy");
         };
-        return define(call, new Operation.CreateTable(named(request.getName()), policy, request.getErasable()))
+        return define(
+                        call,
+                        TableDefinitions.create(
+                                new Operation.CreateTable(named(request.getName()), policy, request.getErasable()),
+                                period("keep", request.getKeep()),
+                                period("erase_after", request.getEraseAfter())))
                 .thenApply(commit ->
                         CreateTableResponse.newBuilder().setCommit(commit).build());
     }
 
     private static CompletableFuture<AlterTableResponse> alter(Call call, AlterTableRequest request)
             throws IOException {
-        if (!request.hasErasable()) {
-            throw new IllegalArgumentException("erasable is missing: say what to change");
-        }
-        return define(call, new Operation.AlterTable(named(request.getName()), request.getErasable()))
+        return define(
+                        call,
+                        TableDefinitions.alter(
+                                named(request.getName()),
+                                request.hasErasable() ? request.getErasable() : null,
+                                period("keep", request.getKeep()),
+                                period("erase_after", request.getEraseAfter())))
                 .thenApply(commit ->
                         AlterTableResponse.newBuilder().setCommit(commit).build());
+    }
+
+    private static @Nullable Duration period(String field, String text) {
+        return TableDefinitions.period(field, text.isEmpty() ? null : text);
+    }
+
+    private static String text(Duration period) {
+        return period.isZero() ? "" : RetentionRule.text(period);
+    }
+
+    private static CompletableFuture<ListHoldsResponse> holds(Call call, ListHoldsRequest request) throws IOException {
+        GuardedStore store = call.guard().store();
+        CompletableFuture<Moment> moment = store.read(Asked.at(call, store, request.getOptions(), false));
+        return Task.after(moment, call.workers(), () -> {
+            ListHoldsResponse.Builder answer = ListHoldsResponse.newBuilder();
+            for (Hold hold : moment.join().holds()) {
+                answer.addHoldsBuilder()
+                        .setName(hold.name())
+                        .setTable(hold.table().toString())
+                        .setPrefix(ByteString.copyFrom(hold.prefix()))
+                        .setReason(hold.reason())
+                        .setAuthor(hold.author())
+                        .setTimestamp(hold.timestamp())
+                        .setSequence(hold.sequence());
+            }
+            return CompletableFuture.completedFuture(answer.build());
+        });
+    }
+
+    private static CompletableFuture<PlaceHoldResponse> place(Call call, PlaceHoldRequest request) throws IOException {
+        Operation hold = new Operation.PlaceHold(
+                request.getName(),
+                named(request.getTable()),
+                request.getPrefix().toByteArray(),
+                request.getReason());
+        return define(call, List.of(hold))
+                .thenApply(commit ->
+                        PlaceHoldResponse.newBuilder().setCommit(commit).build());
+    }
+
+    /** A late repetition could release a newer hold of the same name, so this call is not repeatable. */
+    private static CompletableFuture<ReleaseHoldResponse> release(Call call, ReleaseHoldRequest request)
+            throws IOException {
+        return commit(call, List.of(new Operation.ReleaseHold(request.getName(), request.getReason())))
+                .thenApply(commit ->
+                        ReleaseHoldResponse.newBuilder().setCommit(commit).build());
     }
 
     /** A forgotten name must not change the default table. */
@@ -92,10 +169,16 @@ final class TableMethods {
         return Asked.clientTable(name);
     }
 
-    private static CompletableFuture<io.blockdb.v1.Commit> define(Call call, Operation definition) throws IOException {
+    private static CompletableFuture<io.blockdb.v1.Commit> define(Call call, List<Operation> definitions)
+            throws IOException {
         call.markRepeatable();
+        return commit(call, definitions);
+    }
+
+    private static CompletableFuture<io.blockdb.v1.Commit> commit(Call call, List<Operation> definitions)
+            throws IOException {
         GuardedStore store = call.guard().store();
-        Commit commit = store.define(definition, "");
+        Commit commit = store.define(definitions, "");
         return CompletableFuture.completedFuture(
                 Messages.commit(new Written(commit, store.ledgers().get(0), null)));
     }

@@ -1,6 +1,7 @@
 package io.blockdb.server.security;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Detail;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param caller with the rights that held when the moment was fixed
  */
 record GuardedMoment(Moment moment, Caller caller) implements Moment {
+    private static final TableName HOLDS = TableName.of("_holds");
+
     /** An entry without the name of its author, unless the caller may see it. */
     static Entry shown(Entry entry, Caller caller) {
         Entry.Author author = entry.author();
@@ -122,9 +125,15 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
             if (caller.mayAudit() || caller.mayRead(table.info().name())) {
                 shown.add(table);
             } else if (caller.mayWrite(table.info().name())) {
-                shown.add(new Table(table.info(), null));
+                shown.add(new Table(table.info(), null, table.retention()));
             }
         }
         return shown;
+    }
+
+    @Override
+    public List<Hold> holds() throws IOException {
+        caller.requireRead(HOLDS);
+        return moment.holds();
     }
 }

@@ -7,6 +7,7 @@ import io.blockdb.db.ConflictException;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
@@ -239,8 +240,26 @@ public final class GuardedStore implements HostedStore {
     }
 
     @Override
-    public Commit define(Operation definition, String author) throws IOException {
-        return store.define(definition, guard.confirmAdmin());
+    public Commit define(List<Operation> definitions, String author) throws IOException {
+        Commit commit = store.define(definitions, guard.confirmAdmin());
+        for (Operation definition : definitions) {
+            String what = commit.existing() ? null : forTheTrail(definition);
+            if (what != null) {
+                guard.done(what + " at sequence " + commit.sequence());
+            }
+        }
+        return commit;
+    }
+
+    /** Reasons and prefixes may name people, so only the ledger has them. */
+    private static @Nullable String forTheTrail(Operation definition) {
+        if (definition instanceof Operation.PlaceHold place) {
+            return "placed hold " + place.name();
+        }
+        if (definition instanceof Operation.ReleaseHold release) {
+            return "released hold " + release.name();
+        }
+        return definition instanceof Operation.SetRetention set ? "set the retention of table " + set.table() : null;
     }
 
     /** Creates a table whose name and rules the server has chosen. The right to write to it is enough. */
@@ -271,6 +290,11 @@ public final class GuardedStore implements HostedStore {
             guard.caller().requireWrite(name);
         }
         return store.table(name);
+    }
+
+    @Override
+    public RetentionRule retention(TableName name) throws IOException {
+        return store.retention(table(name).name());
     }
 
     @Override

@@ -39,13 +39,18 @@ import io.blockdb.v1.GetRequest;
 import io.blockdb.v1.GetResponse;
 import io.blockdb.v1.HistoryRequest;
 import io.blockdb.v1.HistoryResponse;
+import io.blockdb.v1.Hold;
 import io.blockdb.v1.KeyRange;
+import io.blockdb.v1.ListHoldsRequest;
+import io.blockdb.v1.ListHoldsResponse;
 import io.blockdb.v1.ListTablesRequest;
 import io.blockdb.v1.ListTablesResponse;
+import io.blockdb.v1.PlaceHoldRequest;
 import io.blockdb.v1.Policy;
 import io.blockdb.v1.PutRequest;
 import io.blockdb.v1.PutResponse;
 import io.blockdb.v1.ReadOptions;
+import io.blockdb.v1.ReleaseHoldRequest;
 import io.blockdb.v1.ResolveTransactionRequest;
 import io.blockdb.v1.ResolveTransactionResponse;
 import io.blockdb.v1.ScanRequest;
@@ -440,6 +445,42 @@ abstract class GrpcContract {
         refusal(
                 Code.INVALID_ARGUMENT,
                 () -> client.call(AlterTableRequest.newBuilder().setErasable(true)));
+    }
+
+    private List<Hold> holds() {
+        return client.call(ListHoldsRequest.newBuilder(), ListHoldsResponse.parser())
+                .getHoldsList();
+    }
+
+    @Test
+    void tablesHaveRetentionRulesAndHolds() throws IOException {
+        client.call(CreateTableRequest.newBuilder()
+                .setName("kept")
+                .setErasable(true)
+                .setKeep("10y"));
+        client.call(AlterTableRequest.newBuilder().setName("kept").setEraseAfter("11y"));
+        refusal(
+                Code.FAILED_PRECONDITION,
+                () -> client.call(AlterTableRequest.newBuilder().setName("kept").setKeep("9y")));
+        refusal(
+                Code.INVALID_ARGUMENT,
+                () -> client.call(AlterTableRequest.newBuilder().setName("kept").setKeep("6m")));
+        assertTrue(client.call(ListTablesRequest.newBuilder(), ListTablesResponse.parser()).getTablesList().stream()
+                .anyMatch(table ->
+                        table.getKeep().equals("10y") && table.getEraseAfter().equals("11y")));
+
+        ByteString prefix = ByteString.copyFromUtf8("ada/");
+        client.call(PlaceHoldRequest.newBuilder()
+                .setName("h")
+                .setTable("kept")
+                .setPrefix(prefix)
+                .setReason("order"));
+        Hold hold = holds().get(0);
+        assertEquals(
+                List.of("h", "kept", prefix, "order"),
+                List.of(hold.getName(), hold.getTable(), hold.getPrefix(), hold.getReason()));
+        client.call(ReleaseHoldRequest.newBuilder().setName("h"));
+        assertEquals(List.of(), holds());
     }
 
     private Map<String, io.blockdb.v1.Checkpoint> checkpoints() {

@@ -38,7 +38,10 @@ import io.blockdb.v1.GetCheckpointsRequest;
 import io.blockdb.v1.GetConsistencyProofRequest;
 import io.blockdb.v1.GetReceiptRequest;
 import io.blockdb.v1.HistoryRequest;
+import io.blockdb.v1.ListHoldsRequest;
 import io.blockdb.v1.ListTablesRequest;
+import io.blockdb.v1.PlaceHoldRequest;
+import io.blockdb.v1.ReleaseHoldRequest;
 import io.blockdb.v1.ResolveTransactionRequest;
 import io.blockdb.v1.ScanRequest;
 import io.blockdb.v1.ScanResponse;
@@ -185,6 +188,11 @@ final class GrpcRightsTest {
                 new Row(
                         Set.of(Kind.ADMIN),
                         AlterTableRequest.newBuilder().setName("new").setErasable(true)),
+                new Row(Set.of(Kind.AUDITOR, Kind.ADMIN), ListHoldsRequest.newBuilder()),
+                new Row(
+                        Set.of(Kind.ADMIN),
+                        PlaceHoldRequest.newBuilder().setName("h").setTable("t").setReason("order")),
+                new Row(Set.of(Kind.ADMIN), ReleaseHoldRequest.newBuilder().setName("h")),
                 new Row(PROVES, GetReceiptRequest.newBuilder().setTable("t").setKey(key)),
                 new Row(PROVES, GetReceiptRequest.newBuilder().setSequence(sequence)),
                 new Row(PROVES, GetBundleRequest.newBuilder().setTransactionId(id)),
@@ -301,5 +309,23 @@ final class GrpcRightsTest {
         }
         assertEquals(before, db.snapshot().sequence());
         refusal(Code.UNAUTHENTICATED, scan::rest);
+    }
+
+    @Test
+    void rulesAndHoldsAreInTheTrailWithTheirAuthorAndWithoutReasons() throws IOException {
+        trail.clear();
+        for (Message.Builder request : List.of(
+                CreateTableRequest.newBuilder().setName("kept").setKeep("1y"),
+                PlaceHoldRequest.newBuilder().setName("case").setTable("kept").setReason("Ada"),
+                ReleaseHoldRequest.newBuilder().setName("case").setReason("Ada"))) {
+            answer(new Row(Set.of(Kind.ADMIN), request), Kind.ADMIN);
+        }
+        String author = db.authorOf(db.snapshot().sequence() - 1);
+        assertEquals(
+                List.of("set the retention of table kept", "placed hold case", "released hold case"),
+                trail.stream()
+                        .map(line ->
+                                line.replaceAll("^done principal=" + author + " .* what=\"| at sequence \\d+\"$", ""))
+                        .toList());
     }
 }

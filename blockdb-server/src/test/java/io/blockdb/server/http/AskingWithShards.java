@@ -31,7 +31,8 @@ final class AskingWithShards {
             ask("backup").expect(200);
             ask("erase").body(ShardReportsTest.erasure(key)).expect(200);
             ask("scan").with("at", ask("scan").expect(200).field("cut")).expect(200);
-            for (String id : List.of("find", "listTables", "erasures", "health", "stats", "clusterStatus")) {
+            for (String id :
+                    List.of("find", "listTables", "listHolds", "erasures", "health", "stats", "clusterStatus")) {
                 ask(id).expect(200);
             }
             ask("metrics").header("Accept: application/json").expect(200);

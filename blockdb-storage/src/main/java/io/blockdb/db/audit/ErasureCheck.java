@@ -8,6 +8,7 @@ import io.blockdb.db.VerifyScope;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlock;
 import io.blockdb.db.rules.History;
+import io.blockdb.db.rules.RetentionHistory;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time. Memory: a few dozen bytes for each erasure.
  */
 final class ErasureCheck implements History.Erasures {
+    /** No erasure may break what this has. */
+    final RetentionHistory retention = new RetentionHistory();
+
     private final Damages damages;
     /** Erasures with an entry below this sequence were carried out. */
     private final long doneThrough;
@@ -117,7 +121,7 @@ final class ErasureCheck implements History.Erasures {
             LastBlock erasures = new LastBlock(ledger);
             LastBlock targets = new LastBlock(ledger);
             for (Map.Entry<Long, Long> entry : new TreeMap<>(entries).entrySet()) {
-                checkTarget(ledger.head(), erasures, targets, entry.getKey(), entry.getValue());
+                checkTarget(ledger.head(), erasures, targets, entry.getKey(), entry.getValue(), end);
             }
         }
     }
@@ -146,7 +150,8 @@ final class ErasureCheck implements History.Erasures {
         }
     }
 
-    private void checkTarget(@Nullable LedgerPoint head, LastBlock erasures, LastBlock targets, long target, long by)
+    private void checkTarget(
+            @Nullable LedgerPoint head, LastBlock erasures, LastBlock targets, long target, long by, LedgerPoint end)
             throws IOException {
         if (head == null || by >= head.entries()) {
             return; // After damage that was already reported.
@@ -158,6 +163,18 @@ final class ErasureCheck implements History.Erasures {
             int targetNumber = (int) (target - block.header().firstSequence());
             EntryLeaf leaf = block.leaf(targetNumber);
             String problem = problem(erasures.value(erasure, number).value(), leaf, target);
+            // The rules and holds after the end are not known.
+            if (problem == null && by < end.entries()) {
+                String obstacle = retention
+                        .at(leaf.table(), by)
+                        .obstacle(
+                                leaf.key(),
+                                block.header().timestamp(),
+                                erasure.header().timestamp());
+                problem = obstacle == null
+                        ? null
+                        : "the value of sequence " + target + " was erased although " + obstacle;
+            }
             if (problem == null && by < doneThrough && !erased.containsKey(target) && !isDoubtful(target)) {
                 problem = "the value of sequence " + target
                         + " still exists, although its erasure was recorded as carried out";

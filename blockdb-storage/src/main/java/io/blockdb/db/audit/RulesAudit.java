@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the blocks of a ledger, in order, against the rules of {@code apply} that depend on system tables: level,
- * keys, tables and their policies, principals and credentials. Each entry is checked against the state before it.
+ * keys, tables and their policies, principals and credentials, retention rules and holds. Each entry is checked against the state before it.
  * Erasures are collected for {@link ErasureCheck}.
  *
  * <p>Not checked here: whether a write-once key has only one entry ({@link UniqueKeys}), and rules that depend on the
@@ -36,7 +36,7 @@ final class RulesAudit {
     /** @param fromGenesis whether the first block will be block 0 */
     RulesAudit(Damages damages, boolean fromGenesis, ErasureCheck erasures) {
         this.damages = damages;
-        this.history = new History(fromGenesis, erasures);
+        this.history = new History(fromGenesis, erasures, erasures.retention);
     }
 
     /** The tables after the last block. */

@@ -35,6 +35,11 @@ public final class StoppedMember implements Replication {
         return CompletableFuture.failedFuture(refusal());
     }
 
+    @Override
+    public boolean leads() {
+        return false;
+    }
+
     /** The cluster has committed every block here. */
     @Override
     public void awaitAgreement(long blocks, Hash root) {}

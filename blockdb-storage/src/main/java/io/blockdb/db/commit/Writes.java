@@ -10,7 +10,6 @@ import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.state.LedgerState;
@@ -18,6 +17,7 @@ import io.blockdb.io.Environment;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +26,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class Writes {
     private final Environment environment;
     private final LedgerState state;
+    private final @Nullable Replication replication;
 
     /** Null if the database is written through its engine only. */
     private final @Nullable CommitPipeline pipeline;
@@ -51,6 +54,7 @@ public final class Writes {
     public Writes(LedgerState state, FieldIndexes indexes, Options options, @Nullable Replication replication) {
         this.environment = options.environment();
         this.state = state;
+        this.replication = replication;
         this.leaders = new ThreadPoolExecutor(
                 1,
                 1,
@@ -149,6 +153,12 @@ public final class Writes {
     /** Generates the salts and checks the limits, in the caller's thread. */
     private Batch prepare(
             List<Operation> operations, String author, byte @Nullable [] requestId, List<Condition> conditions) {
+        if (replication != null
+                && !operations.isEmpty()
+                && operations.get(0) instanceof Operation.RaiseLevel raise
+                && raise.level() > state.level()) {
+            replication.requireLevel(raise.level());
+        }
         byte[][] salts = new byte[operations.size()][];
         for (int i = 0; i < salts.length; i++) {
             salts[i] = salt(operations.get(i));
@@ -188,23 +198,46 @@ public final class Writes {
         return pipeline().commit(prepare(operations, author, null, List.of()));
     }
 
-    /** Declares an index. Raises the level of the rules in the same batch, so that a refusal leaves it as it was. */
-    public Commit createIndex(Operation.CreateIndex create, String author) throws IOException {
-        int level = IndexesTable.levelOf(create.unique());
-        if (state.level() < level) {
+    /** As {@code Store.define}. Raises the level of the rules in the same batch, so that a refusal leaves it as it was. */
+    public Commit define(List<Operation> definitions, String author) throws IOException {
+        int level = LevelTable.neededBy(definitions);
+        List<Operation> left = new ArrayList<>(definitions);
+        for (; ; ) {
+            boolean raises = level > LevelTable.FIRST && state.level() < level;
             try {
-                Commit both = system(List.of(new Operation.RaiseLevel(level, LevelTable.WRITER), create), author);
-                return new Commit(
-                        both.sequence() + 1, 1, both.height(), both.blockHash(), both.timestamp(), both.existing());
+                return raises ? raising(level, left, author) : system(left, author);
             } catch (RefusedException e) {
-                if (e.reason() != RefusedException.Reason.PARTLY_STORED
-                        && e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
+                int shift = raises ? 1 : 0;
+                if (e.reason() == RefusedException.Reason.PARTLY_STORED) {
+                    left = withoutStanding(left, i -> e.operations().contains(i + shift));
+                } else if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT || !raises || state.level() < level) {
                     throw e;
                 }
-                // Somebody else has raised the level meanwhile.
+                // Otherwise somebody else has raised the level further meanwhile.
             }
         }
-        return system(List.of(create), author);
+    }
+
+    /** The definitions that are not in force yet. If all are, the last one, whose entry is then the answer. */
+    private static List<Operation> withoutStanding(List<Operation> definitions, IntPredicate stands) {
+        List<Operation> left = IntStream.range(0, definitions.size())
+                .filter(stands.negate())
+                .mapToObj(definitions::get)
+                .toList();
+        return left.isEmpty() ? List.of(definitions.get(definitions.size() - 1)) : left;
+    }
+
+    private Commit raising(int level, List<Operation> definitions, String author) throws IOException {
+        List<Operation> all = new ArrayList<>(definitions);
+        all.add(0, new Operation.RaiseLevel(level, LevelTable.WRITER));
+        Commit both = system(all, author);
+        return new Commit(
+                both.sequence() + 1,
+                definitions.size(),
+                both.height(),
+                both.blockHash(),
+                both.timestamp(),
+                both.existing());
     }
 
     /** As {@link CommitPipeline#commitWithNext}. The future completes in the committing thread. */

@@ -32,10 +32,24 @@ public final class SystemTables {
     public static final TableName INDEXES = TableName.of("_indexes");
     public static final TableName SHARDS = TableName.of("_shards");
     public static final TableName PARTS = TableName.of("_parts");
+    public static final TableName RETENTION = TableName.of("_retention");
+    public static final TableName HOLDS = TableName.of("_holds");
+    public static final TableName SWEEPS = TableName.of("_sweeps");
 
     /** The tables whose entries change the rules for later entries. */
-    public static final Set<TableName> KNOWN =
-            Set.of(FORMAT, KEYS, TABLES, ERASURES, PRINCIPALS, CREDENTIALS, INDEXES, SHARDS, TRANSACTIONS);
+    public static final Set<TableName> KNOWN = Set.of(
+            FORMAT,
+            KEYS,
+            TABLES,
+            ERASURES,
+            PRINCIPALS,
+            CREDENTIALS,
+            INDEXES,
+            SHARDS,
+            TRANSACTIONS,
+            RETENTION,
+            HOLDS,
+            SWEEPS);
 
     public static final int REQUEST_ID_LENGTH_MAX = 128;
 

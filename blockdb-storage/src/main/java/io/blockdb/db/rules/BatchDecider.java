@@ -71,7 +71,7 @@ public final class BatchDecider implements Decider {
             long timestamp,
             long now) {
         this.standing = standing;
-        this.systemRules = new SystemRules(standing, catalog, level, ledgerId);
+        this.systemRules = new SystemRules(standing, catalog, level, ledgerId, timestamp, now);
         this.conditions = new ConditionRules(standing, now);
         this.parts = new PartRules(standing, systemRules, open);
         this.timestamp = timestamp;

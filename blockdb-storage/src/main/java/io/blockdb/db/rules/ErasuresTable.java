@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** {@code _erasures}: the erased values, keyed by the sequence of their entries. Only salted values can be erased. */
+/**
+ * {@code _erasures}: the erased values, keyed by the sequence of their entries. Only salted values can be erased, and only
+ * if no {@link Protection} forbids it.
+ */
 public final class ErasuresTable extends SystemTable {
     @Override
     TableName name() {
@@ -44,7 +47,27 @@ public final class ErasuresTable extends SystemTable {
         if (entry == null || entry.kind() != EntryLeaf.KIND_PUT || entry.saltLength() == 0) {
             throw question.refuse(Reason.NOT_ERASABLE, notErasable(entry, erase.sequence()));
         }
-        return entry.erased() ? question.exists() : question.adds(value(entry.table(), entry.key(), erase.reason()));
+        if (entry.erased()) {
+            return question.exists();
+        }
+        if (question.rules().batchLevel() >= RetentionTable.LEVEL
+                && !entry.table().isSystem()) {
+            requireUnprotected(question, entry, erase.sequence());
+        }
+        return question.adds(value(entry.table(), entry.key(), erase.reason()));
+    }
+
+    /** The time of the proposal counts, so an earlier block that was dated ahead frees nothing. */
+    private static void requireUnprotected(Question question, Standing.Entry entry, long sequence) throws IOException {
+        SystemRules rules = question.rules();
+        String obstacle = new Protection(
+                        entry.table(),
+                        RetentionTable.of(question, entry.table()),
+                        rules.holds().values())
+                .obstacle(entry.key(), rules.timeOf(sequence), rules.now());
+        if (obstacle != null) {
+            throw Protection.refusal(question.number(), sequence, obstacle);
+        }
     }
 
     private static String notErasable(Standing.@Nullable Entry entry, long sequence) {

@@ -40,6 +40,7 @@ public final class History {
     public final boolean isWhole;
 
     final Erasures erasures;
+    final RetentionHistory retention;
     public final Catalog catalog = new Catalog();
 
     /** Tables that have entries, without system tables. */
@@ -77,7 +78,8 @@ public final class History {
 
     int level;
 
-    public History(boolean isWhole, Erasures erasures) {
+    public History(boolean isWhole, Erasures erasures, RetentionHistory retention) {
+        this.retention = retention;
         this.isWhole = isWhole;
         this.erasures = erasures;
     }

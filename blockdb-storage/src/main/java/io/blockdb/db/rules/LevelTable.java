@@ -10,12 +10,13 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** {@code _format}: one key with the level of the rules that decide proposals. The level is only raised. */
 public final class LevelTable extends SystemTable {
     /** The highest level that this version implements. */
-    public static final int LEVEL = 5;
+    public static final int LEVEL = 7;
 
     /** The level of new ledgers. It is raised when a later one is first needed, so that older releases can read more ledgers. */
     public static final int FIRST = 1;
@@ -28,6 +29,19 @@ public final class LevelTable extends SystemTable {
     @Override
     TableName name() {
         return SystemTables.FORMAT;
+    }
+
+    /** The level that must be reached before some definitions of tables, indexes, rules or holds are decided. */
+    public static int neededBy(List<Operation> definitions) {
+        int level = FIRST;
+        for (Operation definition : definitions) {
+            if (definition instanceof Operation.CreateIndex index) {
+                level = Math.max(level, IndexesTable.levelOf(index.unique()));
+            } else if (definition instanceof Operation.SetRetention || definition instanceof Operation.PlaceHold) {
+                level = Math.max(level, RetentionTable.LEVEL);
+            }
+        }
+        return level;
     }
 
     /** Parses the level in a value. */

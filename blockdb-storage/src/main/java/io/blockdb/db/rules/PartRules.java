@@ -108,6 +108,9 @@ final class PartRules {
                 || operation instanceof Operation.Delete
                 || operation instanceof Operation.CreateTable
                 || operation instanceof Operation.AlterTable
+                || operation instanceof Operation.SetRetention
+                || operation instanceof Operation.PlaceHold
+                || operation instanceof Operation.ReleaseHold
                 || operation instanceof Operation.CreateIndex
                 || operation instanceof Operation.DeleteIndex;
     }
@@ -118,9 +121,7 @@ final class PartRules {
             return;
         }
         Footprint keys = footprint(batch);
-        if (!batch.hasFormerRules()) {
-            addErased(batch, keys);
-        }
+        addErased(batch, keys);
         OpenPart oldest = null;
         for (OpenPart part : open) {
             if ((keys.conflictsWith(part.keys()) || wouldDestroy(batch, part))
@@ -135,13 +136,20 @@ final class PartRules {
         }
     }
 
-    /** An erasure counts as a write of its key, because a part that has read the value may be about to write a copy. */
+    /**
+     * An erasure counts as a write of its key, because a part that has read the value may be about to write a copy. It
+     * also reads the rule and the holds, so it waits for one that other shards may have already.
+     */
     private void addErased(Batch batch, Footprint keys) throws IOException {
         for (Operation operation : batch.operations()) {
             Standing.Entry erased =
                     operation instanceof Operation.Erase erase ? standing.entryAt(erase.sequence()) : null;
             if (erased != null) {
-                keys.addWrite(erased.table(), erased.key());
+                keys.addRead(SystemTables.RETENTION, RetentionTable.key(erased.table()))
+                        .addRead(SystemTables.HOLDS, KeyRange.all());
+                if (!batch.hasFormerRules()) {
+                    keys.addWrite(erased.table(), erased.key());
+                }
             }
         }
     }
@@ -169,6 +177,8 @@ final class PartRules {
                 keys.addRead(create.table(), KeyRange.all());
             } else if (operation instanceof Operation.AlterTable alter) {
                 keys.addRead(alter.table(), KeyRange.all());
+            } else if (operation instanceof Operation.SetRetention set) {
+                keys.addRead(SystemTables.TABLES, RetentionTable.key(set.table()));
             }
             if (!(operation instanceof Operation.Step)) {
                 Standing.KeyOf key = BatchDecider.keyOf(operation);

@@ -64,6 +64,16 @@ record Question(
         return standing().hasEntries(table);
     }
 
+    /** @throws RefusedException unless a table of clients was created or has entries */
+    void requireTable(TableName table) throws IOException {
+        if (table.isSystem()) {
+            throw refuse(Reason.NO_SUCH_TABLE, "table '" + table + "' is BlockDB's own");
+        }
+        if (!rules.table(table).declared() && !table.equals(TableName.DEFAULT) && !hasEntries(table)) {
+            throw refuse(Reason.NO_SUCH_TABLE, "there is no table '" + table + "'");
+        }
+    }
+
     /** The result for an operation that adds an entry. Only credentials have a salt. */
     Finding adds(byte[] value) {
         return new Finding.Adds(new Planned(

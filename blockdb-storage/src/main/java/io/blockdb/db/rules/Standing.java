@@ -298,6 +298,11 @@ public final class Standing {
                 : stored(lastBlock.of(sequence), sequence, false);
     }
 
+    /** The time of the block of an entry that is not planned. */
+    long timeOf(long sequence) throws IOException {
+        return lastBlock.of(sequence).header().timestamp();
+    }
+
     private Entry plannedEntry(Planned entry, long sequence) throws IOException {
         boolean erased = entry.salt().length > 0 && erasedBy(sequence) >= 0;
         return new Entry(entry.kind(), entry.table(), entry.key(), entry.salt().length, erased, entry.value());

@@ -25,6 +25,8 @@ final class SystemRules {
     private final Standing standing;
     private final Catalog catalog;
     private final @Nullable LedgerId ledgerId;
+    private final long timestamp;
+    private final long now;
 
     /** Tables that the accepted batches have changed. Most proposals change none and need no map. */
     private Map<TableName, TableInfo> accepted = Map.of();
@@ -38,7 +40,13 @@ final class SystemRules {
     /** The origin of the keys that the current batch adds. */
     private @Nullable Origin batchOrigin;
 
-    SystemRules(Standing standing, Catalog catalog, int level, @Nullable LedgerId ledgerId) {
+    /** Null until the current batch needs them. */
+    private @Nullable Map<String, HoldsTable.Entry> holds;
+
+    /** {@code timestamp} and {@code now} are as for {@link BatchDecider}. */
+    SystemRules(Standing standing, Catalog catalog, int level, @Nullable LedgerId ledgerId, long timestamp, long now) {
+        this.timestamp = timestamp;
+        this.now = now;
         this.standing = standing;
         this.catalog = catalog;
         this.level = level;
@@ -50,6 +58,7 @@ final class SystemRules {
     void begin() {
         batch = Map.of();
         batchOrigin = null;
+        holds = null;
         batchLevel = level;
     }
 
@@ -140,6 +149,24 @@ final class SystemRules {
 
     void declare(TableInfo info) {
         batch = with(batch, info);
+    }
+
+    /** The holds that stand after the operations of this batch so far, by name. {@link HoldsTable} changes them. */
+    Map<String, HoldsTable.Entry> holds() throws IOException {
+        if (holds == null) {
+            holds = HoldsTable.read(standing);
+        }
+        return holds;
+    }
+
+    /** The time of the proposal. */
+    long now() {
+        return now;
+    }
+
+    /** The time of the block that has an entry, or will have it. */
+    long timeOf(long sequence) throws IOException {
+        return sequence >= standing.firstSequence() ? timestamp : standing.timeOf(sequence);
     }
 
     /** The level of the rules after the operations of this batch so far. */

@@ -106,11 +106,11 @@ public final class TablesTable extends SystemTable {
     private Finding alter(Question question, Operation.AlterTable alter) throws IOException {
         TableName name = alter.table();
         TableInfo info = question.rules().table(name);
-        boolean exists = info.declared() || name.equals(TableName.DEFAULT) || question.hasEntries(name);
-        if (name.isSystem() || !exists) {
+        question.requireTable(name);
+        if (!alter.erasable() && !RetentionTable.of(question, name).eraseAfter().isZero()) {
             throw question.refuse(
-                    Reason.NO_SUCH_TABLE,
-                    name.isSystem() ? "table '" + name + "' is BlockDB's own" : "there is no table '" + name + "'");
+                    Reason.RETENTION_CONFLICT,
+                    "table '" + name + "' erases its old values, so it must stay erasable; switch that off first");
         }
         if (info.declared() && info.erasable() == alter.erasable()) {
             return question.exists();

@@ -14,6 +14,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.rules.Protection;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.EntryLeaf;
@@ -22,6 +23,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -97,11 +99,26 @@ public final class Erasing {
         check(table, key, sequence);
         byte[] value = copiedValue(views.get(), table, key, sequence);
         Copies copies = () -> value == null ? List.of() : copies(views.get(), table, key, sequence, value);
+        requireUnprotected(views.get(), table, key, sequence, copies.left());
         // The copies go first, so a repetition after a crash still knows the value. Others may be written meanwhile.
         eraseAll(copies, recorder);
         Commit erasure = recorder.erase(List.of(sequence));
         eraseAll(copies, recorder);
         return erasure;
+    }
+
+    /** A value and its copies take several batches. So the youngest is checked first, and a refusal erases none. */
+    private void requireUnprotected(View view, TableName table, byte[] key, long sequence, List<Long> copies)
+            throws IOException {
+        if (copies.isEmpty()) {
+            return;
+        }
+        long youngest = Math.max(sequence, Collections.max(copies));
+        String obstacle = RetentionReader.protection(view, table)
+                .obstacle(key, lastBlock.of(youngest).header().timestamp(), view.timeMicros());
+        if (obstacle != null) {
+            throw Protection.refusal(0, youngest, obstacle);
+        }
     }
 
     private interface Copies {

@@ -43,6 +43,8 @@ public final class LedgerState implements OpenLedger {
     /** Changed under {@link #commitLock}. */
     private volatile int level;
 
+    private volatile Runnable levelListener = () -> {};
+
     /** Held while syncing, so that {@link #syncedPosition} never decreases. */
     private final Object syncLock = new Object();
 
@@ -183,8 +185,17 @@ public final class LedgerState implements OpenLedger {
 
     /** Records what a new block has changed. The committer calls this. */
     public void appended(LedgerId id, int newLevel) {
+        boolean raised = newLevel != level;
         ledgerId = id;
         level = newLevel;
+        if (raised) {
+            levelListener.run();
+        }
+    }
+
+    /** Sets what the committer runs after the level has risen. It must not block. */
+    public void onLevel(Runnable listener) {
+        levelListener = listener;
     }
 
     /** Records a proposal that is in the ledger and the index, or has added nothing. The committer calls this. */

@@ -16,6 +16,7 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.TablesTable;
+import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.ledger.ValuePlace;
 import io.blockdb.memtable.Memtable;
@@ -83,6 +84,10 @@ public final class View {
 
     public long entries() {
         return entries;
+    }
+
+    Ledger ledger() {
+        return state.ledger();
     }
 
     public long timeMicros() {

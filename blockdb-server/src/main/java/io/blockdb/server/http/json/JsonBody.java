@@ -153,11 +153,9 @@ public final class JsonBody {
         return text;
     }
 
-    /** Fails if a field is missing. */
-    public void present(String name) {
-        if (!fields.containsKey(name)) {
-            throw Problem.invalid("the field '" + name + "' is missing");
-        }
+    /** Whether a field is there, and not null. */
+    public boolean has(String name) {
+        return fields.get(name) != null;
     }
 
     /** A boolean, or a default. */

@@ -82,6 +82,7 @@ public record Api(
                         new TableResource(targets, reading).routes(),
                         new TableRoutes(targets, reading, writes).routes(),
                         new IndexResource(targets, reading, ledgers.reports()).routes(),
+                        new HoldResource(targets, reading).routes(),
                         new LedgerResource(targets, reading, ledgers.proofs()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),

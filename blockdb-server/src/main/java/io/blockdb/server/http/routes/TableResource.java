@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.server.http.Access;
@@ -17,11 +18,14 @@ import io.blockdb.server.http.json.Names;
 import io.blockdb.server.ledgers.Target;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Moment;
+import io.blockdb.service.TableDefinitions;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lists, creates and alters tables.
@@ -51,7 +55,7 @@ record TableResource(Targets targets, Reading reading) {
                     for (Moment.Table table : page.moment().tables(sizes)) {
                         TableInfo info = table.info();
                         json.writeStartObject();
-                        table(json, info.name(), info.policy(), info.erasable());
+                        table(json, info.name(), info.policy(), info.erasable(), table.retention());
                         json.writeBooleanField("declared", info.declared());
                         if (table.size() != null) {
                             json.writeNumberField("entries", table.size().entries());
@@ -64,37 +68,56 @@ record TableResource(Targets targets, Reading reading) {
                 }));
     }
 
-    private static void table(JsonGenerator json, TableName name, TablePolicy policy, boolean erasable)
+    private static void table(
+            JsonGenerator json, TableName name, TablePolicy policy, boolean erasable, RetentionRule rule)
             throws IOException {
         json.writeStringField("name", name.toString());
         json.writeStringField("policy", policy.toString());
         json.writeBooleanField("erasable", erasable);
+        if (!rule.keep().isZero()) {
+            json.writeStringField("keep", RetentionRule.text(rule.keep()));
+        }
+        if (!rule.eraseAfter().isZero()) {
+            json.writeStringField("erase_after", RetentionRule.text(rule.eraseAfter()));
+        }
     }
 
     private static void create(Context ctx) throws IOException {
         GuardedStore store = Targets.store(ctx);
-        JsonBody body = Asked.body(ctx, "name", "policy", "erasable");
+        JsonBody body = Asked.body(ctx, "name", "policy", "erasable", "keep", "erase_after");
         TableName name = Names.clientTable(body.needed("name"));
         String policyText = body.text("policy");
         TablePolicy policy = policyText == null ? TablePolicy.WRITE_ONCE : TablePolicy.parse(policyText);
         boolean erasable = body.truth("erasable", false);
-        Commit commit = store.define(new Operation.CreateTable(name, policy, erasable), "");
+        Commit commit = store.define(
+                TableDefinitions.create(
+                        new Operation.CreateTable(name, policy, erasable),
+                        period(body, "keep"),
+                        period(body, "erase_after")),
+                "");
         answer(ctx.status(commit.existing() ? 200 : 201), name, policy, erasable, commit);
     }
 
     private static void alter(Context ctx) throws IOException {
         GuardedStore store = Targets.store(ctx);
-        JsonBody body = Asked.body(ctx, "erasable");
+        JsonBody body = Asked.body(ctx, "erasable", "keep", "erase_after");
         TableName name = Names.clientTable(ctx.pathParam("name"));
-        body.present("erasable");
-        boolean erasable = body.truth("erasable", false);
-        Commit commit = store.define(new Operation.AlterTable(name, erasable), "");
-        answer(ctx, name, store.table(name).policy(), erasable, commit);
+        Boolean erasable = body.has("erasable") ? body.truth("erasable", false) : null;
+        Commit commit = store.define(
+                TableDefinitions.alter(name, erasable, period(body, "keep"), period(body, "erase_after")), "");
+        TableInfo info = store.table(name);
+        answer(ctx, name, info.policy(), erasable == null ? info.erasable() : erasable, commit);
     }
 
-    private static void answer(Context ctx, TableName name, TablePolicy policy, boolean erasable, Commit commit) {
+    private static @Nullable Duration period(JsonBody body, String field) {
+        return TableDefinitions.period(field, body.text(field));
+    }
+
+    private static void answer(Context ctx, TableName name, TablePolicy policy, boolean erasable, Commit commit)
+            throws IOException {
+        RetentionRule rule = Targets.store(ctx).retention(name);
         Replies.success(ctx, json -> {
-            table(json, name, policy, erasable);
+            table(json, name, policy, erasable, rule);
             EntryJson.commit(json, commit);
         });
     }

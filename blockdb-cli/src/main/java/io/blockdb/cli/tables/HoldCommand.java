@@ -1,0 +1,25 @@
+package io.blockdb.cli.tables;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.UsageException;
+import java.io.IOException;
+import picocli.CommandLine.Command;
+
+/** {@code hold}: the commands about legal holds. */
+@Command(
+        name = "hold",
+        description = "Place, list and release legal holds, which stop erasure.",
+        subcommands = {HoldPlaceCommand.class, HoldListCommand.class, HoldReleaseCommand.class},
+        synopsisSubcommandLabel = "place|list|release",
+        footer = {
+            "",
+            "Examples:",
+            "  blockdb-cli hold place case-17 --table people --reason \"court order\"",
+            "  blockdb-cli hold list"
+        })
+public final class HoldCommand extends BaseCommand {
+    @Override
+    public Integer call() throws IOException {
+        throw new UsageException("hold needs one of place, list, release; see 'blockdb-cli hold --help'");
+    }
+}

@@ -1,0 +1,68 @@
+package io.blockdb.cli.tables;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Encoding;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code hold place}: places a legal hold. */
+@Command(
+        name = "place",
+        description = "Stop all erasure in a table, or of the keys with a prefix.",
+        footer = {
+            "",
+            "The hold covers old and new values until it is released. It stops 'erase' and --erase-after, for",
+            "admins too. Its name, prefix and reason stay in the ledger forever.",
+            "",
+            "Example:",
+            "  blockdb-cli hold place case-17 --table people --prefix user/7/ --reason \"court order\""
+        })
+final class HoldPlaceCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "The hold's name: 1 to 64 letters, digits, - and _.")
+    private String name;
+
+    @Option(
+            names = {"-t", "--table"},
+            required = true,
+            paramLabel = TableOption.LABEL,
+            description = "The table.")
+    private String table;
+
+    @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only the keys that begin with this.")
+    private @Nullable String prefix;
+
+    @Option(
+            names = "--key-encoding",
+            paramLabel = "ENCODING",
+            description = "How PREFIX is written: text (default), base64 or hex.")
+    private @Nullable Encoding encoding;
+
+    @Option(names = "--reason", required = true, paramLabel = "TEXT", description = "Why the hold is placed.")
+    private String reason;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        byte[] keys =
+                prefix == null ? new byte[0] : (encoding == null ? Encoding.TEXT : encoding).decode("--prefix", prefix);
+        Operation hold = new Operation.PlaceHold(name, TableOption.parseWritable(table), keys, reason);
+        Commit commit = database().signing(db -> db.define(hold));
+        String sentence = commit.existing() ? "Hold %s already stands" : "Successfully placed hold %s";
+        TableChange.print(out(), format, sentence.formatted(name), "hold", name, commit);
+        return ExitCode.DONE;
+    }
+}

@@ -1,0 +1,45 @@
+package io.blockdb.cli.tables;
+
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code hold release}: releases a legal hold. */
+@Command(
+        name = "release",
+        description = "Release a hold.",
+        footer = {
+            "",
+            "If the table has --erase-after, the values that became too old under the hold are erased soon.",
+            "",
+            "Example:",
+            "  blockdb-cli hold release case-17 --reason \"the case is closed\""
+        })
+final class HoldReleaseCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "The hold's name.")
+    private String name;
+
+    @Option(names = "--reason", paramLabel = "TEXT", defaultValue = "", description = "Why the hold is released.")
+    private String reason;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        Operation release = new Operation.ReleaseHold(name, reason);
+        Commit commit = database().signing(db -> db.define(release));
+        TableChange.print(out(), format, "Successfully released hold " + name, "hold", name, commit);
+        return ExitCode.DONE;
+    }
+}

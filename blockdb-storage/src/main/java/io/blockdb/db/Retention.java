@@ -1,0 +1,97 @@
+package io.blockdb.db;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.commit.Sweeper;
+import io.blockdb.db.commit.Writes;
+import io.blockdb.db.state.RetentionReader;
+import io.blockdb.db.state.View;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * The retention rules and legal holds of a database. Both are entries of the ledger, and bind everybody: an erasure that
+ * breaks one is refused with {@link RefusedException.Reason#RETAINED}. The first use raises the level of the ledger, so
+ * older releases no longer open it.
+ *
+ * <p>Each change records an author, which may be an empty string, and returns once it is durable.
+ *
+ * <p>Threading: any thread.
+ */
+public final class Retention {
+    private final Supplier<View> views;
+    private final Writes writes;
+    private final Sweeper sweeper;
+
+    Retention(Supplier<View> views, Writes writes, Sweeper sweeper) {
+        this.views = views;
+        this.writes = writes;
+        this.sweeper = sweeper;
+    }
+
+    /** The rule of a table; {@link RetentionRule#NONE} if it has none. */
+    public RetentionRule rule(TableName table) throws IOException {
+        return RetentionReader.rule(views.get(), table);
+    }
+
+    /**
+     * Refuses the erasure of a table's values until they have an age, also of those that exist already. This cannot be
+     * undone.
+     *
+     * @throws RefusedException if the table does not exist, or the period is shorter than before or longer than that of
+     *     {@link #eraseAfter}
+     */
+    public Commit keep(TableName table, Duration period, String author) throws IOException {
+        return writes.define(List.of(Operation.SetRetention.of(table, period, null)), author);
+    }
+
+    /**
+     * Has a table's values erased in the background once they have an age, also those that exist already, and also the
+     * newest value of a key.
+     *
+     * @param period zero switches this off
+     * @throws RefusedException if the table is not erasable, or the period is shorter than that of {@link #keep}
+     */
+    public Commit eraseAfter(TableName table, Duration period, String author) throws IOException {
+        return writes.define(List.of(Operation.SetRetention.of(table, null, period)), author);
+    }
+
+    /**
+     * Erases now what {@link #eraseAfter} would erase in the background, and returns when the bytes are overwritten. It
+     * trusts the clock, even if that has just leapt ahead.
+     *
+     * @return the number of values that were erased
+     */
+    public long eraseDue() throws IOException {
+        return sweeper.eraseDue();
+    }
+
+    /**
+     * Places a hold. Placing the same hold again writes nothing.
+     *
+     * @param name 1 to 64 letters, digits, - and _
+     * @param prefix of the keys that it covers, at most 1,024 bytes; empty for all keys
+     * @param reason at most 4,096 bytes of UTF-8. It stays in the ledger for good
+     * @throws RefusedException if the table does not exist, or another hold has the name
+     */
+    public Commit placeHold(String name, TableName table, byte[] prefix, String reason, String author)
+            throws IOException {
+        return writes.define(List.of(new Operation.PlaceHold(name, table, prefix.clone(), reason)), author);
+    }
+
+    /**
+     * Releases a hold. Values that became due meanwhile are erased soon.
+     *
+     * @param reason may be empty
+     * @throws RefusedException if no hold of this name stands
+     */
+    public Commit releaseHold(String name, String reason, String author) throws IOException {
+        return writes.define(List.of(new Operation.ReleaseHold(name, reason)), author);
+    }
+
+    /** The holds that stand, sorted by name. */
+    public List<Hold> holds() throws IOException {
+        return RetentionReader.holds(views.get());
+    }
+}

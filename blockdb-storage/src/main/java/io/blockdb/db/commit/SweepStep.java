@@ -1,0 +1,83 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Revision;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.rules.Protection;
+import io.blockdb.db.rules.RetentionTable;
+import io.blockdb.db.rules.SweepsTable;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.RetentionReader;
+import io.blockdb.db.state.View;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One step of erasing the old values of a table. The times of blocks never go back, so it walks the ledger in order and
+ * stops at the first block that is too young. It goes back only after a hold of the table was released.
+ *
+ * @param due sequences of the values to erase
+ * @param progress where the next step begins, once these are erased
+ * @param last whether nothing more is due now
+ */
+record SweepStep(List<Long> due, SweepsTable.Progress progress, boolean last) {
+    /** An erasure names its key. So many fit into a block, even with the longest keys. */
+    private static final int ERASURES_MAX = 100;
+
+    private static final int ENTRIES_MAX = 10_000;
+
+    /**
+     * Finds the next step. Writes nothing.
+     *
+     * @param known what this process remembers. Steps that erase nothing are not in the ledger
+     */
+    static SweepStep find(
+            LedgerState state, LastBlock blocks, View view, TableName table, SweepsTable.@Nullable Progress known)
+            throws IOException {
+        SweepsTable.Progress from = start(view, table, known);
+        Protection protection = RetentionReader.protection(view, table);
+        List<Long> due = new ArrayList<>();
+        long held = from.held();
+        long next = from.next();
+        for (; next < view.entries() && next - from.next() < ENTRIES_MAX && due.size() < ERASURES_MAX; next++) {
+            LedgerBlock block = blocks.of(next);
+            long written = block.header().timestamp();
+            if (Protection.reaches(written, protection.rule().eraseAfter()) > view.timeMicros()) {
+                return new SweepStep(due, new SweepsTable.Progress(next, held, view.entries()), true);
+            }
+            EntryLeaf leaf = block.leaf((int) (next - block.header().firstSequence()));
+            if (leaf.saltLength() > 0 && leaf.isOf(table) && !state.isErased(next)) {
+                if (protection.obstacle(leaf.key(), written, view.timeMicros()) == null) {
+                    due.add(next);
+                } else if (held < 0) {
+                    held = next;
+                }
+            }
+        }
+        return new SweepStep(due, new SweepsTable.Progress(next, held, view.entries()), next >= view.entries());
+    }
+
+    private static SweepsTable.Progress start(View view, TableName table, SweepsTable.@Nullable Progress known)
+            throws IOException {
+        byte[] key = RetentionTable.key(table);
+        byte[] value = view.get(SystemTables.SWEEPS, key);
+        SweepsTable.Progress recorded = value == null ? null : SweepsTable.parse(value);
+        SweepsTable.Progress newest =
+                known == null || (recorded != null && recorded.seen() > known.seen()) ? recorded : known;
+        if (newest == null) {
+            // No value had a salt before the table was created.
+            List<Revision> created =
+                    view.history(SystemTables.TABLES, key, 0, 1, 0).revisions();
+            return new SweepsTable.Progress(
+                    created.isEmpty() ? 0 : created.get(0).sequence(), -1, view.entries());
+        }
+        return newest.held() >= 0 && RetentionReader.isReleasedSince(view, table, newest.seen())
+                ? new SweepsTable.Progress(newest.held(), -1, view.entries())
+                : newest;
+    }
+}

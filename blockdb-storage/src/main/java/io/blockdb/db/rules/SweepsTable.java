@@ -1,0 +1,80 @@
+package io.blockdb.db.rules;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Decider.Finding;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** {@code _sweeps}: how far the background erasure has come in each table. Any member can go on from there. */
+public final class SweepsTable extends SystemTable {
+    /** A parsed entry. {@link Operation.Sweep} describes the numbers. */
+    public record Progress(long next, long held, long seen) {}
+
+    @Override
+    TableName name() {
+        return SystemTables.SWEEPS;
+    }
+
+    /** Parses the value of an entry. */
+    public static Progress parse(byte[] value) throws CorruptionException {
+        Map<String, String> fields = SystemTables.parse(value);
+        try {
+            return new Progress(
+                    Long.parseLong(String.valueOf(fields.get("next"))),
+                    Long.parseLong(String.valueOf(fields.get("held"))),
+                    Long.parseLong(String.valueOf(fields.get("seen"))));
+        } catch (NumberFormatException e) {
+            throw new CorruptionException("_sweeps", 0, 0, "an entry does not parse: " + e.getMessage(), e);
+        }
+    }
+
+    @Override
+    byte @Nullable [] keyOf(Operation operation) {
+        return operation instanceof Operation.Sweep sweep ? RetentionTable.key(sweep.table()) : null;
+    }
+
+    @Override
+    byte[] valueOf(Question question) {
+        Operation.Sweep sweep = (Operation.Sweep) question.operation();
+        return SystemTables.json(out -> {
+            out.writeNumberField("next", sweep.next());
+            out.writeNumberField("held", sweep.held());
+            out.writeNumberField("seen", sweep.seen());
+        });
+    }
+
+    @Override
+    Finding decide(Question question) throws IOException {
+        Operation.Sweep sweep = (Operation.Sweep) question.operation();
+        Standing.Current rule = question.rules()
+                .standing()
+                .current(SystemTables.RETENTION, question.key().key());
+        if (rule == null || rule.sequence() != sweep.rule()) {
+            throw question.refuse(
+                    Reason.RETENTION_CONFLICT, "the retention rule of table '" + sweep.table() + "' has changed");
+        }
+        return question.adds(valueOf(question));
+    }
+
+    @Override
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+            throws IOException {
+        String problem = RetentionTable.checkLevel(leaf, history);
+        if (problem != null || value == null) {
+            return problem;
+        }
+        Progress progress = parse(value);
+        return progress.held() < -1
+                        || progress.held() >= progress.next()
+                        || progress.next() > progress.seen()
+                        || progress.seen() > sequence
+                ? "_sweeps: expected -1 <= held < next <= seen <= " + sequence + ", found " + progress
+                : null;
+    }
+}

@@ -1,0 +1,61 @@
+package io.blockdb.service;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RetentionRule;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Turns what a face was asked about a table into the definitions for {@link Store#define(List, String)}. */
+public final class TableDefinitions {
+    private TableDefinitions() {}
+
+    /**
+     * Creates a table. A period is null if none was given.
+     *
+     * @throws IllegalArgumentException if the periods are not valid
+     */
+    public static List<Operation> create(
+            Operation.CreateTable table, @Nullable Duration keep, @Nullable Duration eraseAfter) {
+        return keep == null && eraseAfter == null
+                ? List.of(table)
+                : List.of(table, Operation.SetRetention.of(table.table(), keep, eraseAfter));
+    }
+
+    /**
+     * Changes what is not null.
+     *
+     * @throws IllegalArgumentException if all is null, or the periods are not valid
+     */
+    public static List<Operation> alter(
+            TableName table, @Nullable Boolean erasable, @Nullable Duration keep, @Nullable Duration eraseAfter) {
+        List<Operation> changes = new ArrayList<>();
+        if (keep != null || eraseAfter != null) {
+            changes.add(Operation.SetRetention.of(table, keep, eraseAfter));
+        }
+        if (erasable != null) {
+            // A table must be erasable as long as it erases its old values.
+            changes.add(erasable ? 0 : changes.size(), new Operation.AlterTable(table, erasable));
+        }
+        if (changes.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "erasable is missing, and so are keep and erase_after: say what to change");
+        }
+        return changes;
+    }
+
+    /**
+     * Parses a period that may be missing.
+     *
+     * @param name the option or field, for the message
+     */
+    public static @Nullable Duration period(String name, @Nullable String text) {
+        try {
+            return text == null ? null : RetentionRule.period(text);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(name + ": " + e.getMessage(), e);
+        }
+    }
+}

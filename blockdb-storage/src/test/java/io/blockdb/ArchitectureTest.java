@@ -61,7 +61,8 @@ class ArchitectureTest {
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
     private static final List<String> PARTS_OF_DB = List.of(
-            "format", "find", "index", "rules", "signing", "audit", "copies", "state", "open", "search", "commit");
+            "format", "find", "index", "rules", "signing", "audit", "copies", "state", "open", "proved", "search",
+            "commit");
 
     private static final int CLASSES_OF_PACKAGE_MAX = 55;
 

@@ -29,6 +29,7 @@ import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.proofs.CheckConsistencyCommand;
 import io.blockdb.cli.proofs.CheckExportCommand;
 import io.blockdb.cli.proofs.CheckReceiptCommand;
+import io.blockdb.cli.proofs.CheckStateCommand;
 import io.blockdb.cli.proofs.CheckpointCommand;
 import io.blockdb.cli.proofs.KeyCommand;
 import io.blockdb.cli.proofs.ProveConsistencyCommand;
@@ -71,6 +72,7 @@ public final class CommandTree {
                         "verify",
                         "receipt",
                         "check-receipt",
+                        "check-state",
                         "checkpoint",
                         "key",
                         "prove-consistency",
@@ -179,6 +181,8 @@ public final class CommandTree {
                 return new EraseCommand();
             case "hold":
                 return new HoldCommand();
+            case "check-state":
+                return new CheckStateCommand();
             case "check-receipt":
                 return new CheckReceiptCommand();
             case "check-consistency":

@@ -21,6 +21,7 @@ import io.blockdb.service.Detail;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,8 +41,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #receipt(Key)}, {@link #getVerified} and
  * {@link #checkpoint} check what the server returns, and remember the newest checkpoint. A checkpoint that does not
- * continue the remembered one is rejected, whoever signed it: {@link LedgerConflictException} carries both. The results
- * of all other methods are not proved.
+ * continue the remembered one is rejected, whoever signed it: {@link LedgerConflictException} carries both. The reads
+ * of {@link #proved} also prove that nothing is missing. The results of all other methods are not proved.
  *
  * <p><b>Errors</b> are {@link BlockDbClientException}s, which are unchecked. Futures fail with the same exceptions. An
  * interrupt ends a waiting call, and the thread's interrupt flag stays set.
@@ -402,6 +403,25 @@ public final class BlockDbClient implements AutoCloseable {
     }
 
     // ---- Proving
+
+    /**
+     * The reads of proved tables. Each of them proves that nothing is missing, or throws.
+     *
+     * @throws IllegalStateException if the client has no verifier keys
+     */
+    public ProvedReads proved() {
+        return new ProvedReads(trusted(), InstantSource.system());
+    }
+
+    /**
+     * Switches the proofs of state of a table on or off. The server reads the table's entries in the background.
+     *
+     * @throws RefusedException if the table does not exist, or is switched off and was never proved
+     * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
+     */
+    public Table setProved(String name, boolean proved) {
+        return writes.table(AdminCalls.defineTable(List.of(new Operation.SetProved(TableName.of(name), proved))));
+    }
 
     /**
      * Returns the receipt of a key's newest entry after checking it. Empty if the server says that the key was never

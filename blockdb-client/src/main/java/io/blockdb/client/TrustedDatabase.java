@@ -10,14 +10,22 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StatePages;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.ErrorCode;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -38,6 +46,12 @@ final class TrustedDatabase {
     private volatile List<LedgerId> related;
 
     private volatile @Nullable Ledgers learned;
+
+    /** For each ledger, the number of blocks after this client's newest write. */
+    private final Map<LedgerId, Long> written = new ConcurrentHashMap<>();
+
+    /** The last transaction over several shards, until {@link #written} has the blocks of its parts. */
+    private final AtomicReference<@Nullable String> spanning = new AtomicReference<>();
 
     /** @param layout null if there is one ledger */
     private record Ledgers(Keyring keys, @Nullable ShardLayout layout) {
@@ -217,6 +231,66 @@ final class TrustedDatabase {
                     null);
         }
     }
+
+    // ---- Proofs of state
+
+    /** Makes later proofs of state at least as new as a write. */
+    void wrote(Commit commit) {
+        written.merge(commit.ledgerId(), commit.height() + 1, Math::max);
+        if (commit.transaction() != null) {
+            spanning.set(commit.transaction());
+        }
+    }
+
+    /** The ledgers that together answer a question. */
+    List<LedgerId> ledgersOf(StateQuestion question) {
+        return question.isAboutOneKey() ? List.of(ledgers().of(question.table(), question.key())) : all();
+    }
+
+    /** The checker of an answer. Without a number of blocks, the answer must have all that this client has seen. */
+    StatePages pagesOf(StateQuestion question) {
+        if (question.at().isPresent()) {
+            return new StatePages(question, ledgers().keys());
+        }
+        String transaction = spanning.get();
+        if (transaction != null && all().size() > 1) {
+            for (ProvedTransaction.Part part : bundle(transaction).transaction().parts()) {
+                written.merge(part.ledger(), part.outcome().height() + 1, Math::max);
+            }
+            spanning.compareAndSet(transaction, null);
+        }
+        Map<LedgerId, Long> seen = new HashMap<>(written);
+        for (LedgerId id : ledgersOf(question)) {
+            Checkpoint remembered = remembered(id);
+            seen.merge(id, remembered == null ? 0 : remembered.treeSize(), Math::max);
+        }
+        return new StatePages(
+                id -> question.atLeast(Math.max(question.atLeast(), seen.getOrDefault(id, 0L))),
+                ledgers().keys());
+    }
+
+    /** Fetches and checks the next page of a ledger. */
+    ProvedPage page(LedgerId id, StateQuestion question, int limit, StatePages pages) {
+        return cosignedIfNeeded(from -> {
+            StateProof proof = server.sender().call(from.of(id).state(question, limit));
+            ProvedState state;
+            try {
+                state = pages.add(proof);
+            } catch (ProofException e) {
+                throw new UnprovedException("the proof of state is invalid: " + e.getMessage(), proof.toJson(), e);
+            }
+            LedgerId found = state.checkpoint().origin().ledgerId();
+            if (!found.equals(id)) {
+                throw new UnprovedException(
+                        "ledger " + id + " was asked, but the proof is from ledger " + found, proof.toJson(), null);
+            }
+            // The question has checked how new the state is, so an older checkpoint of the same history will do.
+            ledger(id, server).trust(state.checkpoint(), null);
+            return new ProvedPage(proof, state);
+        });
+    }
+
+    // ---- Bundles
 
     ProvedBundle bundle(String transaction) {
         Keyring keys = ledgers().keys();

@@ -45,6 +45,7 @@ final class Writes {
         if (trusted == null) {
             return CompletableFuture.completedFuture(commit);
         }
+        trusted.wrote(commit);
         return trusted.checkRelated(commit.ledgerId()).handle((related, failure) -> {
             if (failure != null && Task.cause(failure) instanceof UnprovedException foreign) {
                 throw foreign;

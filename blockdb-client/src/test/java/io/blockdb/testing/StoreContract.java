@@ -371,21 +371,24 @@ public abstract class StoreContract {
     void retentionRulesAndHoldsAreDefinedWholeOrNotAtAll() throws IOException {
         TableName name = TableName.of("t" + tables++);
         Duration year = RetentionRule.period("1y");
-        List<Operation> create =
-                TableDefinitions.create(new Operation.CreateTable(name, TablePolicy.VERSIONED, false), year, null);
+        List<Operation> create = TableDefinitions.create(
+                new Operation.CreateTable(name, TablePolicy.VERSIONED, false), year, null, true);
         assertFalse(store().define(create, "").existing());
         assertTrue(store().define(create, "").existing());
         assertFails(
                 ErrorCode.CONFLICT,
-                () -> store().define(TableDefinitions.alter(name, true, Duration.ofDays(1), null), ""));
-        assertFails(ErrorCode.CONFLICT, () -> store().define(TableDefinitions.alter(name, null, null, year), ""));
-        assertFalse(store().define(TableDefinitions.alter(name, true, year, null), "")
+                () -> store().define(TableDefinitions.alter(name, true, Duration.ofDays(1), null, null), ""));
+        assertFails(ErrorCode.CONFLICT, () -> store().define(TableDefinitions.alter(name, null, null, year, null), ""));
+        assertFalse(store().define(TableDefinitions.alter(name, true, year, null, true), "")
                 .existing());
-        assertFalse(store().define(TableDefinitions.alter(name, true, null, year), "")
+        assertFalse(store().define(TableDefinitions.alter(name, true, null, year, null), "")
                 .existing());
         assertEquals(
                 List.of(new Moment.Table(
-                        new TableInfo(name, TablePolicy.VERSIONED, true, true), null, new RetentionRule(year, year))),
+                        new TableInfo(name, TablePolicy.VERSIONED, true, true),
+                        null,
+                        new RetentionRule(year, year),
+                        true)),
                 read(At.NOW).tables(false).stream()
                         .filter(table -> table.info().name().equals(name))
                         .toList());

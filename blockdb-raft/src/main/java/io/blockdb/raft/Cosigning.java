@@ -2,7 +2,6 @@ package io.blockdb.raft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.db.BlockDb;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.calls.Answers;
@@ -33,12 +32,11 @@ final class Cosigning {
     }
 
     /**
-     * A checkpoint that covers everything that this member has applied.
+     * Adds the signatures of the others to a checkpoint of this member.
      *
      * @throws CannotSignException if fewer members than a majority have signed it
      */
-    Checkpoint checkpoint(BlockDb database) throws IOException {
-        Checkpoint own = database.cosign(database.checkpoint());
+    Checkpoint collect(Checkpoint own) throws IOException {
         byte[] note = own.note().getBytes(UTF_8);
         List<CompletableFuture<Checkpoint>> asked = new ArrayList<>();
         List<CompletableFuture<Checkpoint>> expected = new ArrayList<>();

@@ -436,7 +436,12 @@ public final class RaftMember implements AutoCloseable {
      * @throws io.blockdb.db.CannotSignException if a majority cannot sign
      */
     public Checkpoint cosignedCheckpoint() throws IOException {
-        return new Cosigning(group, channels, roster).checkpoint(database());
+        return cosigned(database().cosign(database().checkpoint()));
+    }
+
+    /** As {@link #cosignedCheckpoint}, for a checkpoint that this member has signed. */
+    public Checkpoint cosigned(Checkpoint own) throws IOException {
+        return new Cosigning(group, channels, roster).collect(own);
     }
 
     /** Completes once this member has applied everything that was committed anywhere before the call. */

@@ -174,7 +174,8 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
             tables.add(new Table(
                     table.info(),
                     sizes ? table.size() : null,
-                    rules.retention(table.info().name())));
+                    rules.retention(table.info().name()),
+                    rules.isProved(table.info().name())));
         }
         return tables;
     }

@@ -10,6 +10,7 @@ import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.proof.StateRoot;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,6 +88,9 @@ record Definitions(Router router, Coordinator coordinator, Reads reads) {
         if (definition instanceof Operation.AlterTable alter) {
             return alter.table();
         }
+        if (definition instanceof Operation.SetProved set) {
+            return set.table();
+        }
         if (definition instanceof Operation.SetRetention set) {
             return set.table();
         }
@@ -140,6 +144,9 @@ record Definitions(Router router, Coordinator coordinator, Reads reads) {
         }
         if (operation instanceof Operation.PlaceHold hold) {
             return existing(HOLDS, hold.name());
+        }
+        if (operation instanceof Operation.SetProved set) {
+            return existing(StateRoot.TABLE, set.table().toString());
         }
         if (operation instanceof Operation.SetRetention set) {
             return existing(RETENTION, set.table().toString());

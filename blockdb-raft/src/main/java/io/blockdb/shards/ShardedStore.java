@@ -133,7 +133,7 @@ public final class ShardedStore implements HostedStore {
         if (!(definitions.get(0) instanceof Operation.DeleteIndex)) {
             first().checkRoom();
         }
-        return shards.run().define(definitions, author);
+        return shards.run().define(first().database().shard().needed(definitions), author);
     }
 
     @Override
@@ -154,6 +154,11 @@ public final class ShardedStore implements HostedStore {
     @Override
     public TableInfo table(TableName name) throws IOException {
         return first().database().shard().table(name);
+    }
+
+    @Override
+    public boolean isProved(TableName name) throws IOException {
+        return first().database().provedTables().isProved(name);
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.open.Opener;
+import io.blockdb.db.proved.Provers;
 import io.blockdb.db.search.FieldIndexVerifier;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.UniqueLookup;
@@ -92,6 +93,7 @@ public final class BlockDb implements AutoCloseable {
     private final Transactions transactions;
     private final ShardLedger shard;
     private final FieldIndexes fieldIndexes;
+    private final Provers provers;
     private final List<String> recoveryNotes;
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -113,6 +115,8 @@ public final class BlockDb implements AutoCloseable {
         this.writes = new Writes(state, fieldIndexes, options, replication);
         this.scrubber = new Scrubber(directory, options, state);
         this.signing = new Signing(directory, options, state, operations -> writes.system(operations, ""), replication);
+        this.provers =
+                new Provers(directory, options, state, signing, root -> writes.system(List.of(root), ""), replication);
         this.blocks = new BlockInfos(state);
         this.views = new Views(state, clock, blocks);
         this.transactions = new Transactions(this::present, state.catalog(), writes, state.timings());
@@ -198,6 +202,7 @@ public final class BlockDb implements AutoCloseable {
             Opener.Opened opened = opener(data, options).open();
             BlockDb database = new BlockDb(data, options, opened, replication);
             database.scrubber.start();
+            database.provers.begin();
             return database;
         } catch (IOException | RuntimeException | Error e) {
             data.closeAfter(e);
@@ -711,6 +716,12 @@ public final class BlockDb implements AutoCloseable {
         return signing.consistency(from, to);
     }
 
+    /** Proofs that a revision is the newest, that a key is absent, or that a list is complete. */
+    public ProvedTables provedTables() {
+        checkOpen();
+        return new ProvedTables(provers, writes);
+    }
+
     /** All signing keys of this ledger, active and retired, oldest first. */
     public List<LedgerKey> keys() throws IOException {
         checkOpen();
@@ -762,13 +773,14 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Signs the blocks that another member of the cluster has signed, after reading them back.
+     * Signs the blocks that another member of the cluster has signed, after reading them back. The confirmation of a
+     * proof of state is signed too, if this database has computed the same root.
      *
      * @throws CannotSignException if this database has other blocks, or cannot sign
      */
     public Checkpoint cosign(Checkpoint signed) throws IOException {
         checkOpen();
-        return signing.cosign(signed);
+        return provers.cosign(signed);
     }
 
     // ---- Verifying
@@ -791,7 +803,7 @@ public final class BlockDb implements AutoCloseable {
         VerifyReport report = Verifier.open(
                         directory, options, state, BlockDb::openToVerify, scope, progress, System::nanoTime)
                 .runWhile(this::checkOpen);
-        return new FieldIndexVerifier(state, fieldIndexes, options).addTo(report, scope);
+        return new FieldIndexVerifier(directory, state, fieldIndexes, options).addTo(report, scope);
     }
 
     /**
@@ -881,6 +893,7 @@ public final class BlockDb implements AutoCloseable {
         }
         sweeper.close();
         scrubber.close();
+        provers.close();
         signing.stop();
         writes.close();
         Index index = state.index();

@@ -11,6 +11,7 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
 import java.time.Duration;
 import java.util.List;
@@ -180,6 +181,12 @@ public sealed interface Operation {
             }
         }
     }
+
+    /** Switches the proofs of state of a table on or off. */
+    record SetProved(TableName table, boolean proved) implements Operation {}
+
+    /** Records the root of a proved table. */
+    record AddRoot(TableName table, StateRoot root) implements Operation {}
 
     /** Makes this ledger one of the shards of a cluster. That is final. */
     record DeclareShards(ShardLayout layout) implements Operation {}

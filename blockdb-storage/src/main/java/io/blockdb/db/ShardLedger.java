@@ -102,6 +102,11 @@ public final class ShardLedger {
         return state.level();
     }
 
+    /** The definitions without those that ask for nothing. */
+    public List<Operation> needed(List<Operation> definitions) throws IOException {
+        return writes.needed(definitions);
+    }
+
     /** As {@code Store.define}, for this ledger alone. */
     public Commit define(List<Operation> definitions, String author) throws IOException {
         return writes.define(definitions, author);

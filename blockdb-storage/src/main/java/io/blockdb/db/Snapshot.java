@@ -2,6 +2,8 @@ package io.blockdb.db;
 
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.Search;
 import io.blockdb.db.state.RetentionReader;
@@ -146,6 +148,12 @@ public final class Snapshot {
     /** The retention rule of a table; {@link RetentionRule#NONE} if it has none. */
     public RetentionRule retention(TableName table) throws IOException {
         return RetentionReader.rule(view, table);
+    }
+
+    /** Whether a table gives proofs of state. */
+    public boolean isProved(TableName table) throws IOException {
+        return StateTable.parse(view.get(SystemTables.STATE, StateTable.key(table)))
+                .proved();
     }
 
     /** The legal holds that stand, sorted by name. */

@@ -88,7 +88,17 @@ public final class Checkpoint {
      * @throws IllegalArgumentException if the size is out of range
      */
     public static Checkpoint sign(VerifierKey key, long treeSize, Hash root, KeyHolder holder) throws IOException {
-        String text = text(key.origin(), treeSize, root);
+        return sign(key, text(key.origin(), treeSize, root), holder);
+    }
+
+    /** As {@link #sign(VerifierKey, long, Hash, KeyHolder)}, with the extension line of a proof of state. */
+    public static Checkpoint sign(
+            VerifierKey key, long treeSize, Hash root, StateConfirmation confirmation, KeyHolder holder)
+            throws IOException {
+        return sign(key, text(key.origin(), treeSize, root) + confirmation.line() + "\n", holder);
+    }
+
+    private static Checkpoint sign(VerifierKey key, String text, KeyHolder holder) throws IOException {
         byte[] signature = KeyHolder.signChecked(holder, key.publicKey(), text.getBytes(StandardCharsets.UTF_8));
         return written(text + "\n" + line(key, signature));
     }

@@ -3,6 +3,7 @@ package io.blockdb.service;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.CannotSignException;
+import io.blockdb.db.CheckpointPendingException;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.LockTimeoutException;
 import io.blockdb.db.OutcomeUnknownException;
@@ -74,6 +75,7 @@ public enum ErrorCode {
             Map.entry(OutcomeUnknownException.class, OUTCOME_UNKNOWN),
             Map.entry(ReadOnlyException.class, READ_ONLY),
             Map.entry(DiskFullException.class, DISK_FULL),
+            Map.entry(CheckpointPendingException.class, UNAVAILABLE),
             Map.entry(CannotSignException.class, CONFLICT),
             Map.entry(BackupRefusedException.class, CONFLICT),
             Map.entry(CorruptionException.class, DAMAGED),

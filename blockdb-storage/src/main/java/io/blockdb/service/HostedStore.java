@@ -27,6 +27,9 @@ public interface HostedStore extends Store {
     /** The properties of a table as this process knows them now, whether the table was created or not. */
     TableInfo table(TableName name) throws IOException;
 
+    /** Whether a table is proved, as this process knows it. */
+    boolean isProved(TableName name) throws IOException;
+
     /** The retention rule of a table, as this process knows it. */
     RetentionRule retention(TableName name) throws IOException;
 

@@ -111,8 +111,11 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
     public List<Table> tables(boolean sizes) throws IOException {
         List<Table> tables = new ArrayList<>();
         for (TableInfo table : snapshot.tables()) {
-            tables.add(
-                    new Table(table, sizes ? TableSize.of(db, table.name()) : null, snapshot.retention(table.name())));
+            tables.add(new Table(
+                    table,
+                    sizes ? TableSize.of(db, table.name()) : null,
+                    snapshot.retention(table.name()),
+                    snapshot.isProved(table.name())));
         }
         return tables;
     }

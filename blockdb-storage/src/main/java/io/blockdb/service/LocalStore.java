@@ -133,6 +133,11 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
+    public boolean isProved(TableName name) throws IOException {
+        return replica.database().provedTables().isProved(name);
+    }
+
+    @Override
     public RetentionRule retention(TableName name) throws IOException {
         return replica.database().retention().rule(name);
     }

@@ -97,6 +97,7 @@ public interface Moment {
      * @param info its properties
      * @param size null if it was not asked for, or if the caller may not know it
      * @param retention how long its values stay
+     * @param proved whether it gives proofs of state
      */
-    record Table(TableInfo info, @Nullable TableSize size, RetentionRule retention) {}
+    record Table(TableInfo info, @Nullable TableSize size, RetentionRule retention, boolean proved) {}
 }

@@ -18,10 +18,15 @@ public final class TableDefinitions {
      * @throws IllegalArgumentException if the periods are not valid
      */
     public static List<Operation> create(
-            Operation.CreateTable table, @Nullable Duration keep, @Nullable Duration eraseAfter) {
-        return keep == null && eraseAfter == null
-                ? List.of(table)
-                : List.of(table, Operation.SetRetention.of(table.table(), keep, eraseAfter));
+            Operation.CreateTable table, @Nullable Duration keep, @Nullable Duration eraseAfter, boolean proved) {
+        List<Operation> definitions = new ArrayList<>(List.of(table));
+        if (keep != null || eraseAfter != null) {
+            definitions.add(Operation.SetRetention.of(table.table(), keep, eraseAfter));
+        }
+        if (proved) {
+            definitions.add(new Operation.SetProved(table.table(), true));
+        }
+        return definitions;
     }
 
     /**
@@ -30,7 +35,11 @@ public final class TableDefinitions {
      * @throws IllegalArgumentException if all is null, or the periods are not valid
      */
     public static List<Operation> alter(
-            TableName table, @Nullable Boolean erasable, @Nullable Duration keep, @Nullable Duration eraseAfter) {
+            TableName table,
+            @Nullable Boolean erasable,
+            @Nullable Duration keep,
+            @Nullable Duration eraseAfter,
+            @Nullable Boolean proved) {
         List<Operation> changes = new ArrayList<>();
         if (keep != null || eraseAfter != null) {
             changes.add(Operation.SetRetention.of(table, keep, eraseAfter));
@@ -39,9 +48,12 @@ public final class TableDefinitions {
             // A table must be erasable as long as it erases its old values.
             changes.add(erasable ? 0 : changes.size(), new Operation.AlterTable(table, erasable));
         }
+        if (proved != null) {
+            changes.add(new Operation.SetProved(table, proved));
+        }
         if (changes.isEmpty()) {
             throw new IllegalArgumentException(
-                    "erasable is missing, and so are keep and erase_after: say what to change");
+                    "erasable is missing, and so are keep, erase_after and proved: say what to change");
         }
         return changes;
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
+import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -57,6 +58,9 @@ class StateVectorsTest {
         TableName table = TableName.of("payments");
         List<StateSearch.Leaf> records = new ArrayList<>();
         for (Vectors vector : vectors.objects("roots")) {
+            if (vector.number("entries") > Sample.size(1000, Integer.MAX_VALUE)) {
+                break;
+            }
             for (long i = records.size(); i < vector.number("entries"); i++) {
                 byte[] key = Long.toString(i * 7919 % 1009).getBytes(UTF_8);
                 byte[] value = Long.toString(i).getBytes(UTF_8);

@@ -16,6 +16,8 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.At;
 import io.blockdb.service.Entry;
 import io.blockdb.service.Moment;
@@ -171,6 +173,12 @@ public interface Database {
 
     /** The receipt of an entry. If no checkpoint covers the entry, one is signed, however long that takes. */
     Receipt receipt(EntryKey entry) throws IOException;
+
+    /** Prepares the proofs of a proved table, unless a server does that in the background. */
+    default void buildProofs(TableName table, CopyProgress progress) throws IOException {}
+
+    /** One page of a proof of state. It is not checked here. */
+    StateProof prove(StateQuestion question) throws IOException;
 
     /** Proves that the first {@code from} blocks are unchanged among the first {@code to}. */
     ConsistencyProof consistency(long from, long to) throws IOException;

@@ -12,10 +12,13 @@ import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.db.ProvedTables;
 import io.blockdb.db.Stats;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
@@ -170,6 +173,16 @@ public final class EmbeddedDatabase implements Database, Replica {
 
     private boolean covers(@Nullable Checkpoint signed, long sequence) throws IOException {
         return signed != null && signed.treeSize() > db.blockOf(sequence).height();
+    }
+
+    @Override
+    public void buildProofs(TableName table, CopyProgress progress) throws IOException {
+        db.provedTables().build(table, progress);
+    }
+
+    @Override
+    public StateProof prove(StateQuestion question) throws IOException {
+        return db.provedTables().prove(question, ProvedTables.LIMIT_MAX);
     }
 
     @Override

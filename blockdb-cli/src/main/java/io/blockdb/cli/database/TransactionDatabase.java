@@ -19,6 +19,8 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
 import io.blockdb.service.Moment;
@@ -157,6 +159,11 @@ public final class TransactionDatabase implements Database {
 
     @Override
     public Receipt receipt(EntryKey entry) throws IOException {
+        throw refused();
+    }
+
+    @Override
+    public StateProof prove(StateQuestion question) throws IOException {
         throw refused();
     }
 

@@ -14,13 +14,17 @@ import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.proofs.ProvedOptions;
+import io.blockdb.cli.proofs.ProvedRead;
 import io.blockdb.cli.proofs.ReceiptFile;
 import io.blockdb.cli.proofs.SigningSource;
-import io.blockdb.cli.proofs.TrustedKeys;
+import io.blockdb.cli.proofs.StateRows;
 import io.blockdb.cli.proofs.VerifiedRead;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Revision;
+import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
 import io.blockdb.service.NoSuchMomentException;
@@ -52,10 +56,11 @@ import picocli.CommandLine.Option;
             "  blockdb-cli get greeting --output json    with its position in the ledger, and its author",
             "  blockdb-cli get greeting --receipt FILE   with a receipt that proves it to others",
             "  blockdb-cli get greeting --verified       only if it is proved, and the history is unchanged",
+            "  blockdb-cli get greeting --proved         also proves that it is the newest, or absent",
             "",
             "--verified remembers the newest signed checkpoint of each ledger, in ~/.local/state/blockdb. If a",
             "ledger does not continue the remembered one, the command fails with exit code 3. It cannot prove",
-            "that there is no newer value, or that a key is absent."
+            "that there is no newer value, or that a key is absent. --proved can, in a proved table."
         })
 public final class GetCommand extends BaseCommand {
     private static final List<Column> COLUMNS = List.of(
@@ -103,13 +108,8 @@ public final class GetCommand extends BaseCommand {
             description = "Check the proof of the value, and that the ledger continues the one of the last check.")
     private boolean verified;
 
-    @Option(
-            names = "--verifier-key",
-            paramLabel = "VKEY",
-            split = TrustedKeys.SEPARATOR,
-            splitSynopsisLabel = ",",
-            description = "With --verified: a key that may sign; default: the keys of the first check.")
-    private List<String> verifierKeys = new ArrayList<>();
+    @Mixin
+    private ProvedOptions proved;
 
     @Override
     protected List<OutputFormat> formats() {
@@ -123,12 +123,12 @@ public final class GetCommand extends BaseCommand {
             throw new UsageException("--raw and --output " + format + " contradict each other");
         }
         ReceiptFile.check(receiptFile);
-        if (!verifierKeys.isEmpty() && !verified) {
-            throw new UsageException("--verifier-key needs --verified");
-        }
         TableName name = table.toRead();
         byte[] exact = key.bytes();
-        VerifiedRead proof = verified ? new VerifiedRead(session(), database(), verifierKeys) : null;
+        if (proved.asked(verified)) {
+            return proved(StateQuestion.key(name, exact), format);
+        }
+        VerifiedRead proof = verified ? new VerifiedRead(session(), database(), proved.verifierKeys()) : null;
         Optional<Entry> found = database()
                 .reading(db -> find(db, name, exact, format == OutputFormat.JSON ? Detail.AUTHOR : Detail.VALUE));
         if (found.isEmpty()) {
@@ -154,6 +154,28 @@ public final class GetCommand extends BaseCommand {
         }
         print(shown, bytes, format);
         return ExitCode.DONE;
+    }
+
+    private int proved(StateQuestion question, OutputFormat format) throws IOException {
+        if (verified || receiptFile != null) {
+            throw new UsageException(
+                    "--proved proves more than --verified and --receipt: leave them out, and use --proof");
+        }
+        List<ProvedRevision> found = new ArrayList<>();
+        ProvedRead read = proved.read(session(), database(), question, at);
+        if (!read.run(found::add)) {
+            return ExitCode.COULD_NOT;
+        }
+        byte[] value = found.isEmpty() ? null : found.get(0).value();
+        if (value != null && format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(out(), StateRows.COLUMNS, base64)) {
+                rows.add(read.rows().cells(found.get(0)));
+            }
+        } else if (value != null) {
+            print(value, format);
+        }
+        read.tell();
+        return value == null ? ExitCode.NO : ExitCode.DONE;
     }
 
     private Optional<Entry> find(Database db, TableName name, byte[] exact, Detail detail) throws IOException {
@@ -198,6 +220,10 @@ public final class GetCommand extends BaseCommand {
             }
             return;
         }
+        print(value, format);
+    }
+
+    private void print(byte[] value, OutputFormat format) throws IOException {
         out().write(base64 ? Base64.getEncoder().encode(value) : value);
         if (format == OutputFormat.TABLE) {
             out().write('\n');

@@ -3,6 +3,7 @@ package io.blockdb.cli.entries;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.OneShard;
+import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.TimeToLive;
@@ -12,7 +13,13 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.proofs.ProvedOptions;
+import io.blockdb.cli.proofs.ProvedRead;
+import io.blockdb.cli.proofs.StateRows;
 import io.blockdb.db.Revision;
+import io.blockdb.proof.ProvedRevision;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.Entry;
 import io.blockdb.service.Place;
 import java.io.IOException;
@@ -35,6 +42,7 @@ import picocli.CommandLine.Option;
             "Examples:",
             "  blockdb-cli history session/7 --table sessions",
             "  blockdb-cli history session/7 --table sessions --from 2026-03-01T00:00:00Z --to 2026-04-01T00:00:00Z",
+            "  blockdb-cli history parcel/7 --table titles --proved --proof parcel-7.jsonl",
             "  blockdb-cli history greeting --output jsonl"
         })
 public final class HistoryCommand extends BaseCommand {
@@ -70,6 +78,16 @@ public final class HistoryCommand extends BaseCommand {
             description = "Only revisions written before this time.")
     private @Nullable Long to;
 
+    @Option(
+            names = "--at",
+            paramLabel = "HEIGHT",
+            converter = AtOption.Text.class,
+            description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
+    private @Nullable AtOption at;
+
+    @Mixin
+    private ProvedOptions proved;
+
     @Override
     protected List<OutputFormat> formats() {
         return RECORDS;
@@ -80,13 +98,34 @@ public final class HistoryCommand extends BaseCommand {
         OutputFormat format = format();
         TableName name = table.toRead();
         byte[] bytes = key.bytes();
+        if (proved.asked(false)) {
+            return proved(StateQuestion.history(name, bytes), format);
+        }
         boolean found = database().reading(db -> print(db, name, bytes, format));
         return found ? ExitCode.DONE : Failure.NOT_FOUND.report(messages());
     }
 
+    private int proved(StateQuestion question, OutputFormat format) throws IOException {
+        if (from != null || to != null) {
+            throw new UsageException("--proved proves the whole history: it takes no --from or --to");
+        }
+        List<ProvedRevision> found = new ArrayList<>();
+        ProvedRead read = proved.read(session(), database(), question, at);
+        if (!read.run(found::add)) {
+            return ExitCode.COULD_NOT;
+        }
+        try (Rows rows = Rows.of(format, session(), StateRows.COLUMNS)) {
+            for (int i = found.size() - 1; i >= 0; i--) {
+                rows.add(read.rows().cells(found.get(i)));
+            }
+        }
+        read.tell();
+        return found.isEmpty() ? ExitCode.NO : ExitCode.DONE;
+    }
+
     private boolean print(Database db, TableName name, byte[] bytes, OutputFormat format) throws IOException {
         OneShard.note(db, name, messages());
-        List<Entry> revisions = Database.history(db.now(), name, bytes);
+        List<Entry> revisions = Database.history(AtOption.of(db, at), name, bytes);
         if (revisions.isEmpty()) {
             UnknownTable.note(db, name, messages());
             return false;

@@ -15,8 +15,12 @@ import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.proofs.ProvedOptions;
+import io.blockdb.cli.proofs.ProvedRead;
+import io.blockdb.cli.proofs.StateRows;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Entries;
 import io.blockdb.service.Moment;
@@ -47,6 +51,7 @@ import picocli.CommandLine.Option;
             "  blockdb-cli scan --from 2026-01 --to 2026-02 --output csv",
             "  blockdb-cli scan --reverse --limit 10",
             "  blockdb-cli scan --prefix user/ --count",
+            "  blockdb-cli scan --table payments --prefix 2026-03/ --proved --proof march.jsonl",
             "  blockdb-cli scan --table sessions --at 100",
             "  blockdb-cli scan --table sessions --at 2026-06-30T23:59:59Z"
         })
@@ -90,6 +95,9 @@ public final class ScanCommand extends BaseCommand {
             description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
+    @Mixin
+    private ProvedOptions proved;
+
     @Override
     protected List<OutputFormat> formats() {
         return RECORDS;
@@ -107,6 +115,9 @@ public final class ScanCommand extends BaseCommand {
         OutputFormat format = format();
         TableName name = table.toRead();
         KeyRange range = keys.range();
+        if (proved.asked(false)) {
+            return proved(keys.question(name), format);
+        }
         if (limit != null && limit < 0) {
             throw new UsageException("--limit must not be negative");
         }
@@ -124,6 +135,31 @@ public final class ScanCommand extends BaseCommand {
             }
             return ExitCode.DONE;
         });
+    }
+
+    private int proved(StateQuestion question, OutputFormat format) throws IOException {
+        if (limit != null || reverse) {
+            throw new UsageException("--proved proves the whole list in its order: it takes no --limit or --reverse");
+        }
+        ProvedRead read = proved.read(session(), database(), question, at);
+        if (count) {
+            if (!read.run(revision -> {})) {
+                return ExitCode.COULD_NOT;
+            }
+            printCount(out(), session(), format, question.table(), read.rows().count());
+        } else {
+            try (Rows rows = Rows.of(format, session(), keysOnly ? KEYS : StateRows.COLUMNS)) {
+                String name = question.table().toString();
+                if (!read.run(revision -> rows.add(
+                        keysOnly
+                                ? new Object[] {revision.key(), name, revision.sequence()}
+                                : read.rows().cells(revision)))) {
+                    return ExitCode.COULD_NOT;
+                }
+            }
+        }
+        read.tell();
+        return ExitCode.DONE;
     }
 
     private int count(TableName name, KeyRange range, OutputFormat format) throws IOException {

@@ -1,7 +1,9 @@
 package io.blockdb.cli.frame;
 
+import io.blockdb.base.TableName;
 import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.KeyRange;
+import io.blockdb.proof.StateQuestion;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -19,7 +21,7 @@ public final class KeyRangeOptions {
     @Option(
             names = "--key-encoding",
             paramLabel = "ENCODING",
-            description = "How --prefix, --from and --to are written: text (default), base64 or hex.")
+            description = "How the keys in the options are written: text (default), base64 or hex.")
     private @Nullable Encoding encoding;
 
     /** The selected range, or all keys if none of the options is given. */
@@ -31,6 +33,30 @@ public final class KeyRangeOptions {
         byte[] end = bytes("--to", to);
         byte[] begun = bytes("--prefix", prefix);
         return begun != null ? KeyRange.prefix(begun) : KeyRange.between(start, end);
+    }
+
+    /** Whether a prefix or a bound is given. */
+    public boolean given() {
+        return prefix != null || from != null || to != null;
+    }
+
+    /** The question for a proof of the selected keys. */
+    public StateQuestion question(TableName table) {
+        KeyRange unused = range();
+        byte[] begun = bytes("--prefix", prefix);
+        byte[] start = bytes("--from", from);
+        try {
+            return begun != null
+                    ? StateQuestion.prefix(table, begun)
+                    : StateQuestion.range(table, start == null ? new byte[0] : start, bytes("--to", to));
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** A key that is written as {@code --key-encoding} says. */
+    public byte[] key(String option, String written) {
+        return Limits.key((encoding == null ? Encoding.TEXT : encoding).decode(option, written));
     }
 
     private byte @Nullable [] bytes(String option, @Nullable String written) {

@@ -39,7 +39,7 @@ final class LedgerMemory {
     static LedgerMemory of(Streams streams) throws IOException {
         Path state = StateDirectory.of(streams);
         if (state == null) {
-            throw new UsageException("--verified remembers checkpoints in your home directory: set HOME");
+            throw new UsageException("--verified and --proved remember checkpoints in your home directory: set HOME");
         }
         return new LedgerMemory(Files.createDirectories(state.resolve("ledgers")));
     }

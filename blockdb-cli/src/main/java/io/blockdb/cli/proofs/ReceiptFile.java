@@ -20,18 +20,23 @@ public final class ReceiptFile {
      * @throws UsageException if a file cannot have this name
      */
     public static void check(@Nullable Path file) {
+        if (file != null && file.toString().equals("-")) {
+            throw new UsageException("--receipt: name a file; 'receipt' prints one to standard output");
+        }
+        check("--receipt", file);
+    }
+
+    /** As {@link #check(Path)}, for the file of another option. */
+    static void check(String option, @Nullable Path file) {
         if (file == null) {
             return;
         }
-        if (file.toString().equals("-")) {
-            throw new UsageException("--receipt: name a file; 'receipt' prints one to standard output");
-        }
         Path directory = file.toAbsolutePath().getParent();
-        if (file.toString().isEmpty() || Files.isDirectory(file)) {
-            throw new UsageException("--receipt: '" + file + "' is not the name of a file");
+        if (file.toString().isEmpty() || file.toString().equals("-") || Files.isDirectory(file)) {
+            throw new UsageException(option + ": '" + file + "' is not the name of a file");
         }
         if (directory == null || !Files.isDirectory(directory)) {
-            throw new UsageException("--receipt: there is no directory " + directory);
+            throw new UsageException(option + ": there is no directory " + directory);
         }
     }
 

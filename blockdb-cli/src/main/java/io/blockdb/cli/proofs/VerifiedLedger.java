@@ -112,6 +112,21 @@ final class VerifiedLedger {
         return null;
     }
 
+    LedgerId id() {
+        return ledgerId;
+    }
+
+    /** Where this ledger's proofs come from. */
+    DatabaseSource source() {
+        return source;
+    }
+
+    /** The number of blocks that this user has seen before. */
+    long seenBlocks() {
+        Checkpoint remembered = ledger.remembered();
+        return remembered == null ? 0 : remembered.treeSize();
+    }
+
     /** Whether the ledger continues the remembered checkpoint. If not, an error was printed. */
     boolean continues() throws IOException {
         return passes(ledger::newest);

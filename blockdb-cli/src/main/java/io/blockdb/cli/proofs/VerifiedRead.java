@@ -10,17 +10,20 @@ import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.Keyring;
 import io.blockdb.proof.Signer;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.service.Entry;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code get --verified}: decides which ledger must prove a key, and whose signatures count there. With shards, shard 0
+ * {@code --verified} and {@code --proved}: decides which ledger must prove a key, and whose signatures count there. With shards, shard 0
  * proves the layout first.
  *
  * <p>Threading: one thread; used once.
@@ -120,6 +123,24 @@ public final class VerifiedRead {
 
     /** Null if the layout is not proved; then an error was printed. */
     private @Nullable VerifiedLedger ledgerOf(TableName table, byte[] key) throws IOException {
+        return ledgerAt(shards == null ? 0 : shards.shardOf(table, key));
+    }
+
+    /** The shards that together answer a question. */
+    List<Integer> shardsOf(StateQuestion question) {
+        return shards != null && question.isAboutOneKey()
+                ? List.of(shards.shardOf(question.table(), question.key()))
+                : IntStream.range(0, ledgers.size()).boxed().toList();
+    }
+
+    /** The keys that are trusted so far, as one signer. */
+    Keyring keyring() {
+        return new Keyring(List.of(new Signer(List.copyOf(trusted))), 1);
+    }
+
+    /** Null if the layout is not proved; then an error was printed. */
+    @Nullable
+    VerifiedLedger ledgerAt(int shard) throws IOException {
         if (shards == null) {
             return verified(0, source);
         }
@@ -136,7 +157,6 @@ public final class VerifiedRead {
                 trusted.add(founder);
             }
         }
-        int shard = shards.shardOf(table, key);
         return verified(shard, shard == 0 ? first : signedByTrusted(shards, shard));
     }
 
@@ -161,7 +181,7 @@ public final class VerifiedRead {
     }
 
     /** Remembers the keys of the ledgers and the server's ledger, once something was proved. */
-    private void remember() throws IOException {
+    void remember() throws IOException {
         for (LedgerId ledger : ledgers) {
             List<VerifierKey> keys = keys(ledger);
             if (!keys.equals(memory.keys(ledger))) {

@@ -27,12 +27,15 @@ import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.db.ProvedTables;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.Detail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
@@ -260,6 +263,11 @@ public final class RemoteDatabase implements Database {
 
     private IOException invalid(String proof, String why) {
         return new IOException(place() + " returned an invalid " + proof + ": " + why);
+    }
+
+    @Override
+    public StateProof prove(StateQuestion question) throws IOException {
+        return ask(proofs.state(question, ProvedTables.LIMIT_MAX));
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.proofs.ProvedRead;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.service.TableDefinitions;
@@ -19,16 +20,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code table alter}: changes whether and when the values of a table can be erased. */
+/** {@code table alter}: changes whether and when values can be erased, and whether a table is proved. */
 @Command(
         name = "alter",
-        description = "Change whether and when the values of a table can be erased.",
+        description = "Change when values can be erased, or whether a table is proved.",
         footer = {
             "",
             "--erasable applies to values that are written from now on. The periods also apply to older ones.",
             "",
             "Examples:",
             "  blockdb-cli table alter people --erasable on",
+            "  blockdb-cli table alter payments --proved",
             "  blockdb-cli table alter contracts --keep 10y",
             "  blockdb-cli table alter people --erase-after 90d"
         })
@@ -50,6 +52,14 @@ final class TableAlterCommand extends BaseCommand {
     @Option(names = "--erasable", paramLabel = "on|off", description = "Whether values can be erased.")
     private @Nullable Switch erasable;
 
+    @Option(
+            names = "--proved",
+            arity = "0..1",
+            fallbackValue = "on",
+            paramLabel = "on|off",
+            description = "Whether get, history and scan can prove that nothing is missing; default: on.")
+    private @Nullable Switch proved;
+
     @Mixin
     private RetentionOptions retention;
 
@@ -62,12 +72,22 @@ final class TableAlterCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         TableName table = TableOption.parseWritable(name);
-        if (erasable == null && !retention.given()) {
-            throw new UsageException("say what to change: --erasable, --keep or --erase-after");
+        if (erasable == null && proved == null && !retention.given()) {
+            throw new UsageException("say what to change: --erasable, --keep, --erase-after or --proved");
         }
         List<Operation> changes = TableDefinitions.alter(
-                table, erasable == null ? null : erasable == Switch.ON, retention.keep(), retention.eraseAfter());
-        Commit commit = database().signing(db -> db.define(changes));
+                table,
+                erasable == null ? null : erasable == Switch.ON,
+                retention.keep(),
+                retention.eraseAfter(),
+                proved == null ? null : proved == Switch.ON);
+        Commit commit = database().signing(db -> {
+            Commit altered = db.define(changes);
+            if (proved == Switch.ON) {
+                ProvedRead.prepare(session(), db, table);
+            }
+            return altered;
+        });
         String sentence = commit.existing() ? "Table %s already has this setting" : "Successfully altered table %s";
         TableChange.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;

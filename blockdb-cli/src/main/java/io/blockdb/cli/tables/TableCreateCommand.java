@@ -64,6 +64,9 @@ final class TableCreateCommand extends BaseCommand {
     @Option(names = "--erasable", description = "Store each value with a salt, so that it can be erased later.")
     private boolean erasable;
 
+    @Option(names = "--proved", description = "Let get, history and scan prove that nothing is missing.")
+    private boolean proved;
+
     @Mixin
     private RetentionOptions retention;
 
@@ -83,7 +86,7 @@ final class TableCreateCommand extends BaseCommand {
             throw new UsageException("--erase-after needs --erasable");
         }
         List<Operation> definitions = TableDefinitions.create(
-                new Operation.CreateTable(table, chosen, erasable), retention.keep(), retention.eraseAfter());
+                new Operation.CreateTable(table, chosen, erasable), retention.keep(), retention.eraseAfter(), proved);
         Commit commit = database().writing(db -> db.define(definitions));
         String sentence = commit.existing() ? "Table %s already exists" : "Successfully created table %s";
         TableChange.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);

@@ -76,6 +76,10 @@ final class TableListCommand extends BaseCommand {
         if (periods) {
             all.addAll(PERIODS);
         }
+        boolean proved = format != OutputFormat.RAW && tables.stream().anyMatch(Moment.Table::proved);
+        if (proved) {
+            all.add(Column.flag("proved", "PROVED"));
+        }
         try (Rows rows = Rows.of(format, session(), all)) {
             for (Moment.Table listed : tables) {
                 TableInfo table = listed.info();
@@ -92,6 +96,9 @@ final class TableListCommand extends BaseCommand {
                 if (periods) {
                     row.add(text(listed.retention().keep()));
                     row.add(text(listed.retention().eraseAfter()));
+                }
+                if (proved) {
+                    row.add(listed.proved());
                 }
                 rows.add(row.toArray());
             }

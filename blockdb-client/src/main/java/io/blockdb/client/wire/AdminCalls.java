@@ -41,8 +41,9 @@ public final class AdminCalls {
         if (first instanceof Operation.CreateTable) {
             return done(new Request("POST", "/api/v1/tables", body, Request.Repeat.SAFE_WRITE));
         }
-        TableName table =
-                first instanceof Operation.AlterTable alter ? alter.table() : ((Operation.SetRetention) first).table();
+        TableName table = first instanceof Operation.AlterTable alter
+                ? alter.table()
+                : first instanceof Operation.SetProved set ? set.table() : ((Operation.SetRetention) first).table();
         return done(
                 new Request("PATCH", "/api/v1/tables", body, Request.Repeat.UNSAFE_WRITE).segment(table.toString()));
     }
@@ -54,6 +55,8 @@ public final class AdminCalls {
             json.writeBooleanField("erasable", create.erasable());
         } else if (definition instanceof Operation.AlterTable alter) {
             json.writeBooleanField("erasable", alter.erasable());
+        } else if (definition instanceof Operation.SetProved set) {
+            json.writeBooleanField("proved", set.proved());
         } else {
             Operation.SetRetention set = (Operation.SetRetention) definition;
             period(json, "keep", set.keep());

@@ -84,7 +84,8 @@ public final class EntryCalls {
         return new Moment.Table(
                 tableInfo(table),
                 table.has("entries") ? new TableSize(table.count("entries"), table.truth("entries_estimated")) : null,
-                retention(table));
+                retention(table),
+                table.has("proved") && table.truth("proved"));
     }
 
     /** Reads the retention rule of a table. */

@@ -10,6 +10,8 @@ import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
@@ -50,6 +52,25 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
     public Call<Optional<Receipt>> layout() {
         return receipt(ShardLayout.TABLE, ShardLayout.KEY.getBytes(StandardCharsets.UTF_8), null)
                 .orEmpty(ErrorCode.NOT_FOUND, ErrorCode.FORBIDDEN);
+    }
+
+    /** One page of a proof of state. Without {@link StateQuestion#at()} it asks for the present. */
+    public Call<StateProof> state(StateQuestion question, int limit) {
+        TableName table = question.table();
+        Request request = switch (question.kind()) {
+            case KEY -> Request.get("/api/v1/state/key").key(table, question.key());
+            case HISTORY ->
+                Request.get("/api/v1/state/history").key(table, question.key()).with("limit", limit);
+            case PREFIX, RANGE ->
+                Request.get("/api/v1/state/scan")
+                        .with("encoding", "base64")
+                        .with("table", table)
+                        .with(question.kind() == StateQuestion.Kind.PREFIX ? "prefix" : "from", question.key())
+                        .with("to", question.end())
+                        .with("limit", limit);
+        };
+        request.with("at", question.at().isPresent() ? question.at().getAsLong() : null);
+        return signed(request.with("cursor", question.cursor()), StateProof::parse);
     }
 
     /** The bundle of a transaction. */

@@ -19,6 +19,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,6 +74,8 @@ public final class ProposalCodec {
     private static final int PLACE_HOLD = 29;
     private static final int RELEASE_HOLD = 30;
     private static final int SWEEP = 31;
+    private static final int SET_PROVED = 32;
+    private static final int ADD_ROOT = 33;
 
     private ProposalCodec() {}
 
@@ -151,6 +154,10 @@ public final class ProposalCodec {
         } else if (operation instanceof Operation.AlterTable alter) {
             out.u8(ALTER_TABLE).text(alter.table().toString());
             out.u8(alter.erasable() ? 1 : 0);
+        } else if (operation instanceof Operation.SetProved set) {
+            out.u8(SET_PROVED).text(set.table().toString()).u8(set.proved() ? 1 : 0);
+        } else if (operation instanceof Operation.AddRoot add) {
+            out.u8(ADD_ROOT).text(add.table().toString()).sized(add.root().encode());
         } else if (operation instanceof Operation.AddKey add) {
             out.u8(ADD_KEY).text(add.key().toString());
             out.text(add.node());
@@ -313,6 +320,8 @@ public final class ProposalCodec {
             case DELETE -> new Operation.Delete(table(in), in.sized());
             case CREATE_TABLE -> new Operation.CreateTable(table(in), TablePolicy.parse(in.text()), in.u8() == 1);
             case ALTER_TABLE -> new Operation.AlterTable(table(in), in.u8() == 1);
+            case SET_PROVED -> new Operation.SetProved(table(in), in.u8() == 1);
+            case ADD_ROOT -> new Operation.AddRoot(table(in), StateRoot.parse(in.sized()));
             case ADD_KEY -> new Operation.AddKey(VerifierKey.parse(in.text()), in.text());
             case RETIRE_KEY -> new Operation.RetireKey(VerifierKey.parse(in.text()), in.text());
             case ERASE -> new Operation.Erase(in.i64(), in.text());

@@ -3,8 +3,10 @@ package io.blockdb.server.grpc;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.server.ledgers.Proofs;
 import io.blockdb.server.ledgers.Prover;
+import io.blockdb.server.ledgers.StateRequest;
 import io.blockdb.server.ledgers.Target;
 import io.blockdb.server.net.RequestLimits;
 import io.blockdb.server.security.GuardedStore;
@@ -17,9 +19,12 @@ import io.blockdb.v1.GetConsistencyProofRequest;
 import io.blockdb.v1.GetConsistencyProofResponse;
 import io.blockdb.v1.GetReceiptRequest;
 import io.blockdb.v1.GetReceiptResponse;
+import io.blockdb.v1.GetStateProofRequest;
+import io.blockdb.v1.GetStateProofResponse;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 
 /** Receipts, bundles, checkpoints and consistency proofs, as the texts that LEDGER.md defines. */
 record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
@@ -27,6 +32,8 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
         return List.of(
                 Method.unary(Method.named("GetReceipt"), Method.Access.READ, GetReceiptRequest.parser(), this::receipt),
                 Method.unary(Method.named("GetBundle"), Method.Access.READ, GetBundleRequest.parser(), this::bundle),
+                Method.unary(
+                        Method.named("GetStateProof"), Method.Access.READ, GetStateProofRequest.parser(), this::state),
                 Method.unary(
                         Method.named("GetCheckpoints"),
                         Method.Access.READ,
@@ -101,6 +108,55 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
                 () -> proofs.bundle(call.guard(), id, request.getCosigned()).toJson());
         return CompletableFuture.completedFuture(
                 GetBundleResponse.newBuilder().setBundle(json).build());
+    }
+
+    private CompletableFuture<GetStateProofResponse> state(Call call, GetStateProofRequest request) throws IOException {
+        GuardedStore store = call.guard().store();
+        StateQuestion question = question(request).atLeast(request.getAtLeast());
+        question = request.hasAt() ? question.at(request.getAt()) : question;
+        question = request.getCursor().isEmpty()
+                ? question
+                : question.from(request.getCursor().toByteArray());
+        int shard = Asked.shard(store, request.getLedgerId());
+        if (question.isAboutOneKey()) {
+            int home = shardOf(store, question.table(), question.key());
+            if (home != shard && !request.getLedgerId().isEmpty()) {
+                throw new IllegalArgumentException(
+                        "the key belongs to ledger " + store.ledgers().get(home));
+            }
+            shard = home;
+        }
+        int limit = request.getLimit() == 0 ? StateRequest.USUAL_LIMIT : request.getLimit();
+        AtomicReference<Runnable> endTurn = new AtomicReference<>(() -> {});
+        try {
+            String proof = proofs.state(
+                            current(call, shard), StateRequest.of(question, limit, request.getCosigned()), () -> {
+                                endTurn.getAndSet(() -> {}).run();
+                                endTurn.set(requests.awaitTurn());
+                            })
+                    .toJson();
+            return CompletableFuture.completedFuture(
+                    GetStateProofResponse.newBuilder().setProof(proof).build());
+        } finally {
+            endTurn.get().run();
+        }
+    }
+
+    private StateQuestion question(GetStateProofRequest request) {
+        TableName table = Asked.table(request.getTable());
+        if (request.hasTo() && (request.hasKey() || request.hasHistory() || request.hasPrefix())) {
+            throw new IllegalArgumentException("to cannot be combined with key, history or prefix");
+        }
+        return switch (request.getQuestionCase()) {
+            case KEY -> StateQuestion.key(table, asked.key(request.getKey()));
+            case HISTORY -> StateQuestion.history(table, asked.key(request.getHistory()));
+            case PREFIX -> StateQuestion.prefix(table, request.getPrefix().toByteArray());
+            case FROM, QUESTION_NOT_SET ->
+                StateQuestion.range(
+                        table,
+                        request.getFrom().toByteArray(),
+                        request.hasTo() ? request.getTo().toByteArray() : null);
+        };
     }
 
     private CompletableFuture<GetCheckpointsResponse> checkpoints(Call call, GetCheckpointsRequest request)

@@ -74,6 +74,7 @@ final class TableMethods {
                                         ? Policy.POLICY_VERSIONED
                                         : Policy.POLICY_WRITE_ONCE)
                         .setErasable(table.info().erasable())
+                        .setProved(table.proved())
                         .setKeep(text(table.retention().keep()))
                         .setEraseAfter(text(table.retention().eraseAfter()));
                 answer.addTables(
@@ -97,7 +98,8 @@ final class TableMethods {
                         TableDefinitions.create(
                                 new Operation.CreateTable(named(request.getName()), policy, request.getErasable()),
                                 period("keep", request.getKeep()),
-                                period("erase_after", request.getEraseAfter())))
+                                period("erase_after", request.getEraseAfter()),
+                                request.getProved()))
                 .thenApply(commit ->
                         CreateTableResponse.newBuilder().setCommit(commit).build());
     }
@@ -110,7 +112,8 @@ final class TableMethods {
                                 named(request.getName()),
                                 request.hasErasable() ? request.getErasable() : null,
                                 period("keep", request.getKeep()),
-                                period("erase_after", request.getEraseAfter())))
+                                period("erase_after", request.getEraseAfter()),
+                                request.hasProved() ? request.getProved() : null))
                 .thenApply(commit ->
                         AlterTableResponse.newBuilder().setCommit(commit).build());
     }

@@ -11,8 +11,13 @@ import java.util.List;
  */
 final class KeyPath {
     /** Paths that end with a key. */
-    private static final List<String> PREFIXES =
-            List.of("/api/v1/get/", "/api/v1/keys/", "/api/v1/history/", "/api/v1/receipt/");
+    private static final List<String> PREFIXES = List.of(
+            "/api/v1/get/",
+            "/api/v1/keys/",
+            "/api/v1/history/",
+            "/api/v1/receipt/",
+            "/api/v1/state/key/",
+            "/api/v1/state/history/");
 
     /** Marks the segment that holds a key, so that it is never empty. */
     private static final char MARK = '~';

@@ -2,6 +2,7 @@ package io.blockdb.server.ledgers;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
+import io.blockdb.db.OpenPart;
 import io.blockdb.db.TransactionOutcome;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -10,11 +11,15 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
+import io.blockdb.shards.Ending;
+import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Objects;
@@ -32,7 +37,11 @@ final class LedgerProver implements Prover {
     /** Whether receipts and consistency proofs wait until this replica has every acknowledged write. */
     private final boolean catchesUp;
 
-    LedgerProver(Node node, boolean catchesUp) {
+    /** Null without shards. */
+    private final @Nullable NodeShards shards;
+
+    LedgerProver(Node node, @Nullable NodeShards shards, boolean catchesUp) {
+        this.shards = shards;
         this.node = node;
         this.catchesUp = catchesUp;
     }
@@ -60,6 +69,46 @@ final class LedgerProver implements Prover {
         } catch (IllegalArgumentException e) {
             throw new StoreException(ErrorCode.NOT_FOUND, String.valueOf(e.getMessage()));
         }
+    }
+
+    @Override
+    public StateProof state(StateRequest request) throws IOException {
+        return state(request, () -> {});
+    }
+
+    /** @param beforeReading runs after the wait for a root, and before the page takes memory */
+    StateProof state(StateRequest request, Runnable beforeReading) throws IOException {
+        BlockDb db = catchesUp ? current() : node.database();
+        if (shards != null && finishParts(shards.all(), db, request.table())) {
+            db = current();
+        }
+        StateProof proof = db.provedTables().prove(request.question(), request.limit(), beforeReading);
+        if (!request.cosigned()) {
+            return proof;
+        }
+        try {
+            Checkpoint all = node.cosigned(Checkpoint.parse(proof.receipt().checkpoint()));
+            return new StateProof(
+                    db.receipt(proof.receipt().sequence(), all), proof.next(), proof.runs(), proof.entries());
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a checkpoint that was just signed cannot be parsed", e);
+        }
+    }
+
+    /**
+     * A transaction over shards is acknowledged before its parts have written their entries. A proof shows only entries, so
+     * the parts of committed transactions are finished first. Returns whether there were any.
+     */
+    private static boolean finishParts(Shards all, BlockDb db, TableName table) throws IOException {
+        boolean any = false;
+        for (OpenPart part : db.shard().open(db.snapshot())) {
+            Ending ending = part.keys().writtenTables().contains(table) ? all.decision(part.transaction()) : null;
+            if (ending != null) {
+                all.complete(part.transaction(), ending);
+                any = true;
+            }
+        }
+        return any;
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateProof;
 import io.blockdb.raft.ShardService;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
@@ -52,7 +53,7 @@ public final class Proofs {
         this.node = node;
         this.provers = shards == null
                 ? null
-                : shards.offer(Prover.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), true));
+                : shards.offer(Prover.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), shards, true));
     }
 
     private BlockDb database(Target target) throws IOException {
@@ -84,6 +85,23 @@ public final class Proofs {
         return shown(reader(target), receipt);
     }
 
+    /**
+     * One page of a proof of state.
+     *
+     * @param beforeReading runs after the wait for a root, and before the page takes memory; it may run twice
+     */
+    public StateProof state(Target target, StateRequest request, Runnable beforeReading) throws IOException {
+        boolean unused = seesValue(target.guard().now(), request.table());
+        boolean here = isHere(target);
+        if (!here) {
+            beforeReading.run();
+        }
+        StateProof proof = here
+                ? new LedgerProver(node.ledger(target.shard()), node.shards(), false).state(request, beforeReading)
+                : ask(target.shard(), prover -> prover.state(request));
+        return seesValue(here ? target.guard().now() : reader(target), request.table()) ? proof : proof.withheld();
+    }
+
     /** Waits until the next proof of a ledger covers every acknowledged write. Other members do that by themselves. */
     public void awaitCurrent(Target target) throws IOException {
         if (isHere(target)) {
@@ -99,7 +117,7 @@ public final class Proofs {
     /** Asks this member's replica as it is, or else a member that holds the ledger. */
     private <R> R of(Target target, ShardService.Call<Prover, R> call) throws IOException {
         return isHere(target)
-                ? call.on(new LedgerProver(node.ledger(target.shard()), false))
+                ? call.on(new LedgerProver(node.ledger(target.shard()), node.shards(), false))
                 : ask(target.shard(), call);
     }
 
@@ -149,7 +167,7 @@ public final class Proofs {
 
     private <R> R ask(int shard, ShardService.Call<Prover, R> call) throws IOException {
         return provers == null
-                ? call.on(new LedgerProver(node, true))
+                ? call.on(new LedgerProver(node, null, true))
                 : provers.service().call(shard, call);
     }
 

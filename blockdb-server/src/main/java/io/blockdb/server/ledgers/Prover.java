@@ -6,6 +6,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ public interface Prover {
      * @param to -1 for the newest checkpoint
      */
     GrowthProof growth(long from, long to) throws IOException;
+
+    /** One page of a proof of state. */
+    StateProof state(StateRequest request) throws IOException;
 
     /** What a transaction has written in the ledger; null unless it is committed or done there. */
     Bundle.@Nullable Part part(String transaction, boolean cosigned) throws IOException;

@@ -84,6 +84,14 @@ public interface Node extends Replica, AutoCloseable {
         return database().checkpoint();
     }
 
+    /**
+     * Adds the signatures of a majority of the cluster to a checkpoint that this server has signed. Each member checks the
+     * confirmation of a proof of state for itself.
+     */
+    default Checkpoint cosigned(Checkpoint own) throws IOException {
+        return own;
+    }
+
     /** Id of the ledger in hex; empty before the database was first opened or created. */
     String ledgerId();
 

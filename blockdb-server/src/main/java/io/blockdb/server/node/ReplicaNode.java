@@ -56,6 +56,11 @@ abstract class ReplicaNode extends LocalNode {
     }
 
     @Override
+    public Checkpoint cosigned(Checkpoint own) throws IOException {
+        return member().cosigned(own);
+    }
+
+    @Override
     public Checkpoint cosignedCheckpoint() throws IOException {
         return member().cosignedCheckpoint();
     }

@@ -125,7 +125,7 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
             if (caller.mayAudit() || caller.mayRead(table.info().name())) {
                 shown.add(table);
             } else if (caller.mayWrite(table.info().name())) {
-                shown.add(new Table(table.info(), null, table.retention()));
+                shown.add(new Table(table.info(), null, table.retention(), table.proved()));
             }
         }
         return shown;

@@ -293,6 +293,11 @@ public final class GuardedStore implements HostedStore {
     }
 
     @Override
+    public boolean isProved(TableName name) throws IOException {
+        return store.isProved(table(name).name());
+    }
+
+    @Override
     public RetentionRule retention(TableName name) throws IOException {
         return store.retention(table(name).name());
     }

@@ -10,7 +10,9 @@ import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment;
@@ -199,7 +201,8 @@ public final class Writes {
     }
 
     /** As {@code Store.define}. Raises the level of the rules in the same batch, so that a refusal leaves it as it was. */
-    public Commit define(List<Operation> definitions, String author) throws IOException {
+    public Commit define(List<Operation> asked, String author) throws IOException {
+        List<Operation> definitions = needed(asked);
         int level = LevelTable.neededBy(definitions);
         List<Operation> left = new ArrayList<>(definitions);
         for (; ; ) {
@@ -216,6 +219,26 @@ public final class Writes {
                 // Otherwise somebody else has raised the level further meanwhile.
             }
         }
+    }
+
+    /**
+     * The definitions without a switch to off for a table that was never proved, because that must not raise the level.
+     *
+     * @throws RefusedException if there is nothing else
+     */
+    public List<Operation> needed(List<Operation> definitions) throws IOException {
+        List<Operation> needed = new ArrayList<>();
+        for (Operation definition : definitions) {
+            if (!(definition instanceof Operation.SetProved set)
+                    || set.proved()
+                    || state.index().get(SystemTables.STATE, StateTable.key(set.table()), Long.MAX_VALUE) != null) {
+                needed.add(definition);
+            } else if (definitions.size() == 1) {
+                throw new RefusedException(
+                        RefusedException.Reason.TABLE_CONFLICT, List.of(0), StateTable.neverProved(set.table()));
+            }
+        }
+        return needed;
     }
 
     /** The definitions that are not in force yet. If all are, the last one, whose entry is then the answer. */

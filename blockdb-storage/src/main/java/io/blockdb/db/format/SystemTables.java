@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.StateRoot;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,6 +29,7 @@ public final class SystemTables {
     public static final TableName REQUESTS = TableName.of("_requests");
     public static final TableName PRINCIPALS = TableName.of("_principals");
     public static final TableName CREDENTIALS = TableName.of("_credentials");
+    public static final TableName STATE = StateRoot.TABLE;
     public static final TableName TRANSACTIONS = TableName.of("_tx");
     public static final TableName INDEXES = TableName.of("_indexes");
     public static final TableName SHARDS = TableName.of("_shards");
@@ -49,7 +51,8 @@ public final class SystemTables {
             TRANSACTIONS,
             RETENTION,
             HOLDS,
-            SWEEPS);
+            SWEEPS,
+            STATE);
 
     public static final int REQUEST_ID_LENGTH_MAX = 128;
 

@@ -11,6 +11,7 @@ public final class AllSystemTables {
             new LevelTable(),
             new KeysTable(),
             new TablesTable(),
+            new StateTable(),
             new ErasuresTable(),
             new RetentionTable(),
             new HoldsTable(),

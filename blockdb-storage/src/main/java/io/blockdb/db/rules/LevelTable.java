@@ -39,6 +39,8 @@ public final class LevelTable extends SystemTable {
                 level = Math.max(level, IndexesTable.levelOf(index.unique()));
             } else if (definition instanceof Operation.SetRetention || definition instanceof Operation.PlaceHold) {
                 level = Math.max(level, RetentionTable.LEVEL);
+            } else if (definition instanceof Operation.SetProved) {
+                level = Math.max(level, StateTable.LEVEL);
             }
         }
         return level;

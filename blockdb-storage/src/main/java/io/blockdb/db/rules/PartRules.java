@@ -112,6 +112,7 @@ final class PartRules {
                 || operation instanceof Operation.PlaceHold
                 || operation instanceof Operation.ReleaseHold
                 || operation instanceof Operation.CreateIndex
+                || operation instanceof Operation.SetProved
                 || operation instanceof Operation.DeleteIndex;
     }
 

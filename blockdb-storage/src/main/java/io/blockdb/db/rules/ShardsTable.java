@@ -71,7 +71,10 @@ public final class ShardsTable extends SystemTable {
         if (current != null && question.isValue(current, valueOf(question))) {
             return question.exists();
         }
-        if (current != null || question.hasEntries(SystemTables.TABLES) || question.hasEntries(SystemTables.INDEXES)) {
+        if (current != null
+                || question.hasEntries(SystemTables.TABLES)
+                || question.hasEntries(SystemTables.INDEXES)
+                || question.hasEntries(SystemTables.STATE)) {
             throw question.refuse(Reason.INVALID, "this ledger has tables, indexes or other shards already");
         }
         return question.adds(valueOf(question));

@@ -3,6 +3,7 @@ package io.blockdb.db.rules;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Planned;
@@ -108,6 +109,12 @@ public final class Standing {
 
     public List<Planned> planned() {
         return planned;
+    }
+
+    /** The height of the new block. */
+    long height() {
+        LedgerPoint head = ledger == null ? null : ledger.head();
+        return head == null ? 0 : head.blocks();
     }
 
     /** The sequence that the next accepted entry gets. */

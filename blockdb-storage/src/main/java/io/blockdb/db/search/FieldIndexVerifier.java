@@ -9,6 +9,7 @@ import io.blockdb.db.audit.FieldIndexAudit;
 import io.blockdb.db.audit.UniqueValues;
 import io.blockdb.db.audit.Verifier;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.proved.StateAudit;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
@@ -22,7 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of verify that concerns declared indexes: they match the ledger, and the ledger obeys the unique ones.
+ * The part of verify that concerns declared indexes: they match the ledger, and the ledger obeys the unique ones. It
+ * also runs the {@link StateAudit}, which needs the same open database.
  *
  * <p>Threading: one thread, for one run.
  */
@@ -30,12 +32,14 @@ public final class FieldIndexVerifier {
     /** How often an index is compared if it changes meanwhile. */
     private static final int ATTEMPTS = 5;
 
+    private final DataDirectory directory;
     private final LedgerState state;
     private final FieldIndexes indexes;
     private final Options options;
     private final Set<String> notes = new LinkedHashSet<>();
 
-    public FieldIndexVerifier(LedgerState state, FieldIndexes indexes, Options options) {
+    public FieldIndexVerifier(DataDirectory directory, LedgerState state, FieldIndexes indexes, Options options) {
+        this.directory = directory;
         this.state = state;
         this.indexes = indexes;
         this.options = options;
@@ -65,7 +69,7 @@ public final class FieldIndexVerifier {
                 DataDirectory.openBesideWriter(options.environment().fileSystem(), directory)) {
             LedgerState state = reading.open(data, options);
             try (FieldIndexes indexes = new FieldIndexes(data, options.withReadOnly(true), state)) {
-                return new FieldIndexVerifier(state, indexes, options).addTo(report, scope);
+                return new FieldIndexVerifier(data, state, indexes, options).addTo(report, scope);
             } finally {
                 state.index().close();
                 state.ledger().abandon();
@@ -81,7 +85,7 @@ public final class FieldIndexVerifier {
                 || !state.index().isReadable()) {
             return report;
         }
-        List<Failure> failures = new ArrayList<>();
+        List<Failure> failures = new ArrayList<>(StateAudit.run(state, directory, options));
         for (long sequence : indexes.current().keySet()) {
             Failure failure = check(sequence);
             if (failure != null) {

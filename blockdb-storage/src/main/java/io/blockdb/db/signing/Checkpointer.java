@@ -11,6 +11,7 @@ import io.blockdb.ledger.Ledger;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.Origin;
+import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.util.Set;
@@ -238,6 +239,23 @@ final class Checkpointer {
         requireExtends(other);
         // The newest checkpoint may be one that was accepted from another member, so it cannot be the answer.
         return signAgain(covering(other.treeSize()), other.treeSize(), other.root());
+    }
+
+    /** Signs a tree of at least so many blocks, with a confirmation. The anchor never gets that line. */
+    Checkpoint confirm(StateConfirmation confirmation, long blocks) throws IOException {
+        Checkpoint known = covering(blocks);
+        return confirm(known, known, confirmation);
+    }
+
+    /** As {@link #cosign(Checkpoint)}, with a confirmation. */
+    Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
+        requireExtends(other);
+        return confirm(covering(other.treeSize()), other, confirmation);
+    }
+
+    private Checkpoint confirm(Checkpoint known, Checkpoint tree, StateConfirmation confirmation) throws IOException {
+        KeyChoice.Chosen chosen = KeyChoice.choose(files, keys(), known);
+        return Checkpoint.sign(chosen.key().key(), tree.treeSize(), tree.root(), confirmation, chosen.holder());
     }
 
     /** Signs exactly the first blocks, which have this root. */

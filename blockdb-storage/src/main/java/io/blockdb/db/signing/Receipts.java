@@ -14,6 +14,7 @@ import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
+import io.blockdb.proof.StateProof;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +77,26 @@ public final class Receipts {
             throw block.corrupt("the receipt of entry " + sequence + " is not valid: " + e.getMessage());
         }
         return receipt;
+    }
+
+    /** Reads entries as a proof of state shows them. For one thread. */
+    public final class Entries {
+        private @Nullable LedgerBlock last;
+
+        Entries() {}
+
+        /** The entry with a sequence. Leaves out the value if a visible entry has erased it. */
+        public StateProof.Entry at(long sequence) throws IOException {
+            // A list may touch a thousand blocks, so only its first one goes into the cache.
+            LedgerBlock block = last == null
+                    ? blocks.of(sequence).block()
+                    : last.holds(sequence) ? last : ledger.bodyOfSequence(sequence);
+            last = block;
+            int index = (int) (sequence - block.header().firstSequence());
+            StoredValue value = value(block, index, block.leaf(index), sequence);
+            return new StateProof.Entry(
+                    block.leafBytes(index), value == null ? null : value.value(), value == null ? null : value.salt());
+        }
     }
 
     private void checkOurs(Checkpoint checkpoint) throws IOException {

@@ -13,6 +13,7 @@ import io.blockdb.db.index.OpenLedger;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateConfirmation;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.util.List;
@@ -207,6 +208,23 @@ public final class Signing {
     public Checkpoint cosign(Checkpoint other) throws IOException {
         requireReplication();
         return checkpointer.cosign(other);
+    }
+
+    /** As {@link #cosign(Checkpoint)}, with a confirmation that the caller has checked. */
+    public Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
+        requireReplication();
+        return checkpointer.cosign(other, confirmation);
+    }
+
+    /** A checkpoint of at least so many blocks, with a confirmation that the caller has checked. */
+    public Checkpoint confirm(StateConfirmation confirmation, long blocks) throws IOException {
+        requireReplication();
+        return checkpointer.confirm(confirmation, blocks);
+    }
+
+    /** Reads the entries for one proof of state. */
+    public Receipts.Entries entries() {
+        return receipts.new Entries();
     }
 
     /**

@@ -21,6 +21,7 @@ import io.blockdb.ledger.NotBegunException;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,8 @@ public final class LedgerState implements OpenLedger {
     private volatile Position syncedPosition;
     private volatile @Nullable Throwable failure;
     private volatile boolean stopped;
+
+    private volatile Supplier<@Nullable String> provingProblem = () -> null;
 
     /** Null if the database is open for writing. */
     private volatile @Nullable Following follower;
@@ -358,10 +361,18 @@ public final class LedgerState implements OpenLedger {
         return cause != null ? cause : index.failure();
     }
 
+    /** Sets what describes a problem of the proved tables. */
+    public void reportProblemsOf(Supplier<@Nullable String> proving) {
+        provingProblem = proving;
+    }
+
     /** As {@code Engine.upkeepProblem}. */
     public @Nullable String upkeepProblem() {
         IOException tree = readOnly ? null : ledger.tree().failure();
         String problem = index.problem();
+        if (tree == null && problem == null) {
+            return provingProblem.get();
+        }
         return tree == null || problem != null
                 ? problem
                 : "there are no proofs until the ledger tree is rebuilt: " + tree.getMessage();

@@ -84,6 +84,7 @@ public record Api(
                         new IndexResource(targets, reading, ledgers.reports()).routes(),
                         new HoldResource(targets, reading).routes(),
                         new LedgerResource(targets, reading, ledgers.proofs()).routes(),
+                        new StateResource(targets, reading, ledgers.proofs()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),

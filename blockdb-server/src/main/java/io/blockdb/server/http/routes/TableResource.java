@@ -55,7 +55,7 @@ record TableResource(Targets targets, Reading reading) {
                     for (Moment.Table table : page.moment().tables(sizes)) {
                         TableInfo info = table.info();
                         json.writeStartObject();
-                        table(json, info.name(), info.policy(), info.erasable(), table.retention());
+                        table(json, info.name(), info.policy(), info.erasable(), table.retention(), table.proved());
                         json.writeBooleanField("declared", info.declared());
                         if (table.size() != null) {
                             json.writeNumberField("entries", table.size().entries());
@@ -69,11 +69,19 @@ record TableResource(Targets targets, Reading reading) {
     }
 
     private static void table(
-            JsonGenerator json, TableName name, TablePolicy policy, boolean erasable, RetentionRule rule)
+            JsonGenerator json,
+            TableName name,
+            TablePolicy policy,
+            boolean erasable,
+            RetentionRule rule,
+            boolean proved)
             throws IOException {
         json.writeStringField("name", name.toString());
         json.writeStringField("policy", policy.toString());
         json.writeBooleanField("erasable", erasable);
+        if (proved) {
+            json.writeBooleanField("proved", true);
+        }
         if (!rule.keep().isZero()) {
             json.writeStringField("keep", RetentionRule.text(rule.keep()));
         }
@@ -84,7 +92,7 @@ record TableResource(Targets targets, Reading reading) {
 
     private static void create(Context ctx) throws IOException {
         GuardedStore store = Targets.store(ctx);
-        JsonBody body = Asked.body(ctx, "name", "policy", "erasable", "keep", "erase_after");
+        JsonBody body = Asked.body(ctx, "name", "policy", "erasable", "keep", "erase_after", "proved");
         TableName name = Names.clientTable(body.needed("name"));
         String policyText = body.text("policy");
         TablePolicy policy = policyText == null ? TablePolicy.WRITE_ONCE : TablePolicy.parse(policyText);
@@ -93,18 +101,20 @@ record TableResource(Targets targets, Reading reading) {
                 TableDefinitions.create(
                         new Operation.CreateTable(name, policy, erasable),
                         period(body, "keep"),
-                        period(body, "erase_after")),
+                        period(body, "erase_after"),
+                        body.truth("proved", false)),
                 "");
         answer(ctx.status(commit.existing() ? 200 : 201), name, policy, erasable, commit);
     }
 
     private static void alter(Context ctx) throws IOException {
         GuardedStore store = Targets.store(ctx);
-        JsonBody body = Asked.body(ctx, "erasable", "keep", "erase_after");
+        JsonBody body = Asked.body(ctx, "erasable", "keep", "erase_after", "proved");
         TableName name = Names.clientTable(ctx.pathParam("name"));
         Boolean erasable = body.has("erasable") ? body.truth("erasable", false) : null;
+        Boolean proved = body.has("proved") ? body.truth("proved", false) : null;
         Commit commit = store.define(
-                TableDefinitions.alter(name, erasable, period(body, "keep"), period(body, "erase_after")), "");
+                TableDefinitions.alter(name, erasable, period(body, "keep"), period(body, "erase_after"), proved), "");
         TableInfo info = store.table(name);
         answer(ctx, name, info.policy(), erasable == null ? info.erasable() : erasable, commit);
     }
@@ -116,8 +126,9 @@ record TableResource(Targets targets, Reading reading) {
     private static void answer(Context ctx, TableName name, TablePolicy policy, boolean erasable, Commit commit)
             throws IOException {
         RetentionRule rule = Targets.store(ctx).retention(name);
+        boolean proved = Targets.store(ctx).isProved(name);
         Replies.success(ctx, json -> {
-            table(json, name, policy, erasable, rule);
+            table(json, name, policy, erasable, rule, proved);
             EntryJson.commit(json, commit);
         });
     }

@@ -1,0 +1,176 @@
+package io.blockdb.cli.proofs;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.KeyRangeOptions;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedState;
+import io.blockdb.proof.StatePages;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateRoot;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code check-state}: checks a proof of state offline, against the checker's own question. */
+@Command(
+        name = "check-state",
+        description = "Check offline that an answer is the newest, absent or complete.",
+        footer = {
+            "",
+            "FILE comes from --proof of get, history or scan. Ask your own question: --get, --history, --prefix,",
+            "or --from and --to; without any, all keys. Give the same --at as that command. Exit code 0: the",
+            "proof is valid, also if it shows that the key is absent. Exit code 1: it is not valid, or answers",
+            "another question. Exit code 3: the file cannot be read. With shards, --key needs a key of each.",
+            "",
+            "Examples:",
+            "  blockdb-cli check-state march.jsonl --key blockdb.vkey --table payments --prefix 2026-03/",
+            "  blockdb-cli check-state title.jsonl --key blockdb.vkey --table titles --get parcel/7 --at 9120"
+        })
+public final class CheckStateCommand extends BaseCommand {
+    @Parameters(index = "0", paramLabel = "FILE", description = "The proof, with one page on each line.")
+    private Path file;
+
+    @Mixin
+    private TrustedKeys keys;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(names = "--get", paramLabel = "KEY", description = "Ask for the newest revision of this key.")
+    private @Nullable String get;
+
+    @Option(names = "--history", paramLabel = "KEY", description = "Ask for all revisions of this key.")
+    private @Nullable String history;
+
+    @Mixin
+    private KeyRangeOptions range;
+
+    @Option(
+            names = "--at",
+            paramLabel = "HEIGHT",
+            description = "Ask for the state after this block; with shards, heights with dots between them.")
+    private @Nullable String at;
+
+    @Option(names = "--at-least", paramLabel = "HEIGHT", description = "Refuse a state from before this block.")
+    private @Nullable String atLeast;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return RECORDS;
+    }
+
+    @Override
+    protected OutputFormat usualFormat() {
+        return OutputFormat.TABLE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        StateQuestion question = question(table.toRead());
+        Keyring keyring = keys.keyring(messages());
+        StateRows answer = new StateRows(question, session());
+        List<ProvedState> ends;
+        try {
+            // Nothing is shown unless all is valid, and a list may not fit into memory. So the file is read twice.
+            ends = check(question, keyring, answer, revision -> {});
+            if (answer.count() > 0 || format != OutputFormat.TABLE) {
+                StateRows again = new StateRows(question, session());
+                try (Rows rows = Rows.of(format, session(), StateRows.COLUMNS)) {
+                    ends = check(question, keyring, again, revision -> rows.add(again.cells(revision)));
+                }
+                answer = again;
+            }
+        } catch (MalformedException e) {
+            throw ProofFile.unreadable(file.toString(), "a proof of state", e);
+        } catch (ProofException e) {
+            messages().line(messages().style().bad("✗") + " The proof is not valid for this question");
+            messages().line("  " + Text.printable(e.getMessage()));
+            return ExitCode.NO;
+        }
+        String ledgers = ends.stream()
+                .map(end -> end.checkpoint().origin().toString())
+                .collect(Collectors.joining(", ", "  Ledger: ", ""));
+        if (format == OutputFormat.TABLE) {
+            out().line(session().style().good("✓") + " " + answer.sentence(ends));
+            out().line(ledgers);
+            out().line("  " + answer.notProved(ends));
+        } else {
+            out().flush();
+            messages().line(messages().style().good("✓") + " " + answer.sentence(ends));
+            messages().line("  " + answer.notProved(ends));
+        }
+        return ExitCode.DONE;
+    }
+
+    private StateQuestion question(TableName name) {
+        if ((get == null ? 0 : 1) + (history == null ? 0 : 1) + (range.given() ? 1 : 0) > 1) {
+            throw new UsageException("ask one question: --get, --history, --prefix, or --from and --to");
+        }
+        if (get != null) {
+            return StateQuestion.key(name, range.key("--get", get));
+        }
+        return history == null ? range.question(name) : StateQuestion.history(name, range.key("--history", history));
+    }
+
+    private static List<Long> heights(String option, @Nullable String text) {
+        if (text != null && !text.matches("[0-9]{1,15}(\\.[0-9]{1,15}){0,63}")) {
+            throw new UsageException(option + ": '" + Text.printable(text) + "' is not the height of a block");
+        }
+        return text == null
+                ? List.of()
+                : Arrays.stream(text.split("\\.", -1)).map(Long::valueOf).toList();
+    }
+
+    private List<ProvedState> check(StateQuestion question, Keyring keyring, StateRows rows, StateRows.Visitor visitor)
+            throws IOException, MalformedException, ProofException {
+        List<Long> heights = heights("--at", at);
+        List<Long> least = heights("--at-least", atLeast);
+        Map<LedgerId, StateQuestion> questions = new HashMap<>();
+        StatePages pages = new StatePages(ledger -> Objects.requireNonNull(questions.get(ledger)), keyring);
+        try (StateFile proofs = new StateFile(file)) {
+            for (StateProof proof; (proof = proofs.next()) != null; ) {
+                session().cancellation().check();
+                // The page is checked against the same root, so it cannot gain by naming another shard here.
+                StateRoot root = statedRoot(proof);
+                long blocks = StateRows.blocks("--at", heights, question, root.shard(), root.shards());
+                long fewest = StateRows.blocks("--at-least", least, question, root.shard(), root.shards());
+                questions.putIfAbsent(
+                        keyring.of(proof.receipt()).origin().ledgerId(),
+                        (blocks < 0 ? question : question.at(blocks)).atLeast(Math.max(0, fewest)));
+                rows.add(pages.add(proof), visitor);
+            }
+        }
+        return pages.finish();
+    }
+
+    private static StateRoot statedRoot(StateProof proof) throws ProofException {
+        byte[] value = proof.receipt().value();
+        try {
+            return StateRoot.parse(value == null ? new byte[0] : value);
+        } catch (MalformedException e) {
+            throw new ProofException(ProofException.Step.STATE, e.getMessage());
+        }
+    }
+}

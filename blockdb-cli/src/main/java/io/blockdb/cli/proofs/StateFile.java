@@ -1,0 +1,77 @@
+package io.blockdb.cli.proofs;
+
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.SavedText;
+import io.blockdb.proof.StateProof;
+import java.io.BufferedReader;
+import java.io.Closeable;
+import java.io.FileInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the pages of a saved proof of state, one at a time. A page ends where its object does, so mail
+ * may have wrapped it and a program may have indented it.
+ *
+ * <p>Threading: one thread.
+ */
+final class StateFile implements Closeable {
+    /** Enough for a page with the largest value. */
+    private static final int PAGE_LENGTH_MAX = 16 << 20;
+
+    private final Reader in;
+    private boolean any;
+
+    StateFile(Path file) throws IOException {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            throw new IOException(file + " is not a plain file: save the proof in one first");
+        }
+        Charset charset;
+        try (InputStream start = new FileInputStream(file.toFile())) {
+            charset = SavedText.charset(start.readNBytes(2));
+        }
+        this.in = new BufferedReader(new InputStreamReader(new FileInputStream(file.toFile()), charset));
+    }
+
+    /** The next page, or null after the last. */
+    @Nullable
+    StateProof next() throws IOException, MalformedException {
+        StringBuilder page = new StringBuilder();
+        int depth = 0;
+        boolean quoted = false;
+        boolean escaped = false;
+        for (int c; (c = in.read()) >= 0; ) {
+            if (page.append((char) c).length() > PAGE_LENGTH_MAX) {
+                throw new MalformedException("a page has more than " + PAGE_LENGTH_MAX + " characters");
+            }
+            quoted ^= c == '"' && !escaped;
+            escaped = c == '\\' && !escaped;
+            depth += !quoted && c == '{' ? 1 : 0;
+            if (!quoted && c == '}' && --depth == 0) {
+                break;
+            }
+        }
+        String text = page.toString();
+        if (any && text.chars().allMatch(c -> c == '>' || Character.isWhitespace(c))) {
+            return null;
+        }
+        any = true;
+        try {
+            return StateProof.parse(text.getBytes(StandardCharsets.UTF_8));
+        } catch (MalformedException changed) {
+            return StateProof.parse(SavedText.json(text));
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+}

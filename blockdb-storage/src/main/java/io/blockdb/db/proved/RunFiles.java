@@ -1,0 +1,202 @@
+package io.blockdb.db.proved;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.ByteReader;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.io.FileSystem;
+import io.blockdb.io.ReadableFile;
+import io.blockdb.io.Replacement;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.proof.MerkleTree;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The directory with the runs of one table. Its file {@code RUNS} says which forest an open continues with:
+ *
+ * <pre>
+ *   "BDBR" | u8 version 1 | table | i64 blocks | hash of the last block | i64 changedAt | varint runs
+ *   for each run: {@link Run.Head} | name of its file, or empty | its bytes if it has no file
+ *   CRC32C of all before
+ * </pre>
+ *
+ * <p>Threading: {@link #newFile} from any thread, the rest from one at a time.
+ */
+final class RunFiles {
+    /** The names of these directories begin with it. */
+    static final String PREFIX = "state-";
+
+    private static final String NAME = "RUNS";
+    private static final int MAGIC = 0x42444252;
+    private static final int VERSION = 1;
+    private static final int LENGTH_MAX = 64 << 20;
+
+    private final FileSystem files;
+    private final Path directory;
+    private final TableName table;
+    private final AtomicLong numbers = new AtomicLong();
+
+    RunFiles(FileSystem files, Path parent, TableName table) {
+        this.files = files;
+        this.directory = parent.resolve(nameOf(table));
+        this.table = table;
+    }
+
+    /** A table's name may not be a file's name, so the directory is named by a hash. */
+    static String nameOf(TableName table) {
+        return PREFIX
+                + MerkleTree.leafHash(table.toString().getBytes(UTF_8))
+                        .toString()
+                        .substring(0, 32);
+    }
+
+    FileSystem files() {
+        return files;
+    }
+
+    /** A name that no file has. */
+    Path newFile() throws IOException {
+        files.createDirectories(directory);
+        Path path;
+        do {
+            path = directory.resolve(numbers.incrementAndGet() + ".run");
+        } while (files.exists(path));
+        return path;
+    }
+
+    /** Makes a forest the one that the next open finds. Its files must be synced. */
+    void save(Forest forest) throws IOException {
+        ByteWriter out = new ByteWriter(4096);
+        out.i32(MAGIC).u8(VERSION).text(table.toString());
+        out.i64(forest.point().blocks())
+                .bytes(forest.point().lastHash().toBytes())
+                .i64(forest.changedAt());
+        out.varint(forest.runs().size());
+        for (Run run : forest.runs()) {
+            run.head().encode(out);
+            out.text(run.fileName()).sized(run.memory());
+        }
+        out.i32(RunWriter.checksum(out.array(), 0, out.size()));
+        files.createDirectories(directory);
+        files.syncDirectory(directory);
+        Replacement.write(files, directory, NAME, NAME + ".tmp", out.array(), out.size());
+    }
+
+    /**
+     * The saved forest. Null if there is none, or if the ledger does not have its blocks.
+     *
+     * @param blocks the number of blocks that readers see
+     * @param owned whether the last user of a run deletes its file
+     */
+    @Nullable
+    Forest load(Ledger ledger, long blocks, boolean owned) throws IOException {
+        if (!files.exists(directory.resolve(NAME))) {
+            return null;
+        }
+        List<Run> runs = new ArrayList<>();
+        try {
+            ByteReader in = read();
+            long savedBlocks;
+            Hash lastHash;
+            long changedAt;
+            List<Run.Head> heads = new ArrayList<>();
+            List<String> names = new ArrayList<>();
+            List<byte[]> contents = new ArrayList<>();
+            try {
+                if (in.i32() != MAGIC || in.u8() != VERSION || !in.text().equals(table.toString())) {
+                    throw new RunDamagedException(NAME + " has another version or belongs to another table", null);
+                }
+                savedBlocks = in.i64();
+                lastHash = Hash.of(in.bytes(Hash.LENGTH));
+                changedAt = in.i64();
+                for (long left = in.varint(); left > 0; left--) {
+                    heads.add(Run.Head.decode(in));
+                    names.add(in.text());
+                    contents.add(in.sized());
+                }
+            } catch (CorruptionException e) {
+                throw new RunDamagedException(NAME + " is damaged: " + e.reason(), e);
+            }
+            LedgerPoint point = savedBlocks > blocks ? null : ledger.pointAt(savedBlocks);
+            if (point == null || !point.lastHash().equals(lastHash)) {
+                return null;
+            }
+            for (int i = 0; i < heads.size(); i++) {
+                runs.add(
+                        names.get(i).isEmpty()
+                                ? Run.inMemory(heads.get(i), contents.get(i))
+                                : open(heads.get(i), names.get(i)));
+            }
+            Forest forest = new Forest(List.copyOf(runs), point, changedAt);
+            if (owned) {
+                runs.clear();
+                return forest;
+            }
+            return forest.retain();
+        } finally {
+            runs.forEach(Run::keep);
+            runs.forEach(Run::release);
+        }
+    }
+
+    private Run open(Run.Head head, String name) throws IOException {
+        try {
+            return Run.inFile(head, files, directory.resolve(name));
+        } catch (NoSuchFileException e) {
+            throw new RunDamagedException(name + " is missing", e);
+        }
+    }
+
+    private ByteReader read() throws IOException {
+        try (ReadableFile file = files.openForReading(directory.resolve(NAME))) {
+            byte[] bytes = new byte[(int) Math.min(file.size(), LENGTH_MAX)];
+            int checked = file.read(0, bytes, 0, bytes.length) - Integer.BYTES;
+            if (checked < 0 || ByteBuffer.wrap(bytes).getInt(checked) != RunWriter.checksum(bytes, 0, checked)) {
+                throw new RunDamagedException("the checksum of " + NAME + " is wrong", null);
+            }
+            return new ByteReader(NAME, 0, bytes, 0, checked);
+        }
+    }
+
+    /** Deletes the files that the saved forest does not name. Without a forest it deletes the directory. */
+    void deleteAllBut(@Nullable Forest saved) throws IOException {
+        if (saved == null) {
+            delete(files, directory);
+            return;
+        }
+        for (String name : files.list(directory)) {
+            if (!name.equals(NAME)
+                    && saved.runs().stream().noneMatch(run -> run.fileName().equals(name))) {
+                files.delete(directory.resolve(name));
+            }
+        }
+    }
+
+    /** Makes the next open build the runs again. */
+    void forget() throws IOException {
+        if (files.exists(directory.resolve(NAME))) {
+            files.delete(directory.resolve(NAME));
+        }
+    }
+
+    /** Deletes a directory of runs, if it exists. */
+    static void delete(FileSystem files, Path directory) throws IOException {
+        if (files.exists(directory)) {
+            for (String name : files.list(directory)) {
+                files.delete(directory.resolve(name));
+            }
+            files.delete(directory);
+        }
+    }
+}

@@ -59,7 +59,7 @@ class RetentionTest {
             db.put(TableName.of("t"), new byte[] {'a'}, new byte[] {'1'});
             db.put(TableName.of("t"), new byte[] {'b'}, new byte[] {'2'});
         }
-        done("put c 3 -t t");
+        assertEquals(ExitCode.DONE, cli.run("put", "c", "3", "-t", "t").exit());
         done("table alter t --keep 10y --erase-after 11y");
         assertTrue(done("table list --output csv").contains(",10y,11y"));
         done("hold place h --table t --prefix 61 --key-encoding hex --reason order");

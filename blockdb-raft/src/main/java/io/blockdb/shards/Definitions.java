@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,12 @@ record Definitions(Router router, Coordinator coordinator, Reads reads) {
 
     /** As {@code Store.define}. Returns the entries in shard 0, once all shards have theirs. */
     Commit change(List<Operation> definitions, String author) throws IOException {
+        // A cluster that never had a hold may have members that cannot read a release.
+        if (definitions.get(0) instanceof Operation.ReleaseHold release
+                && find(HOLDS, release.name()).isEmpty()) {
+            throw new RefusedException(
+                    Reason.NO_SUCH_HOLD, List.of(0), "there is no hold '" + release.name() + "', or it was released");
+        }
         List<Operation> left = declaring(definitions);
         raiseLevel(definitions);
         for (; ; ) {
@@ -68,7 +75,8 @@ record Definitions(Router router, Coordinator coordinator, Reads reads) {
                 .filter(each -> each.name().equals(table))
                 .findAny()
                 .orElse(null);
-        if (info == null && !table.isSystem()) {
+        // The shards would refuse this too, but only after their level has risen.
+        if (info == null && ShardLedger.raiseFor(definitions) != null) {
             throw new RefusedException(Reason.NO_SUCH_TABLE, List.of(0), "there is no table '" + table + "'");
         }
         if (info == null || info.declared()) {
@@ -150,9 +158,12 @@ record Definitions(Router router, Coordinator coordinator, Reads reads) {
         return existing(TABLES, table.toString());
     }
 
+    private Optional<Reads.Found> find(TableName table, String key) throws IOException {
+        return router.read(0, source -> source.find(table, key.getBytes(UTF_8), null));
+    }
+
     private Commit existing(TableName table, String key) throws IOException {
-        Reads.Found entry = router.read(0, source -> source.find(table, key.getBytes(UTF_8), null))
-                .orElseThrow();
+        Reads.Found entry = find(table, key).orElseThrow();
         return new Commit(
                 entry.row().sequence(),
                 1,

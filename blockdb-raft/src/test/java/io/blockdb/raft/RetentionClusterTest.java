@@ -56,6 +56,10 @@ class RetentionClusterTest {
                     assertThrows(RefusedException.class, () -> retention.keep(TABLE, Duration.ofDays(1), ""));
             assertEquals(RefusedException.Reason.OLDER_MEMBER, refused.reason());
             assertTrue(refused.getMessage().contains("'c'"), refused::getMessage);
+            assertEquals(
+                    RefusedException.Reason.OLDER_MEMBER,
+                    assertThrows(RefusedException.class, () -> retention.releaseHold("h", "", ""))
+                            .reason());
             assertEquals(1, a.database().shard().level());
             a.gate().admit(older);
 

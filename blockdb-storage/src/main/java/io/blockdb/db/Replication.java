@@ -45,7 +45,7 @@ public interface Replication {
     void awaitAgreement(long blocks, Hash root) throws IOException;
 
     /**
-     * Called before a batch is proposed that raises the level of the rules.
+     * Called before a batch is proposed that needs a higher level of the rules than the ledger has.
      *
      * @throws RefusedException if a member might not be able to apply that level
      */

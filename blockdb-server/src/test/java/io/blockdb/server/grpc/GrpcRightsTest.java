@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
@@ -313,6 +314,8 @@ final class GrpcRightsTest {
 
     @Test
     void rulesAndHoldsAreInTheTrailWithTheirAuthorAndWithoutReasons() throws IOException {
+        Level before = audit().getLevel();
+        audit().setLevel(Level.INFO);
         trail.clear();
         for (Message.Builder request : List.of(
                 CreateTableRequest.newBuilder().setName("kept").setKeep("1y"),
@@ -320,6 +323,7 @@ final class GrpcRightsTest {
                 ReleaseHoldRequest.newBuilder().setName("case").setReason("Ada"))) {
             answer(new Row(Set.of(Kind.ADMIN), request), Kind.ADMIN);
         }
+        audit().setLevel(before);
         String author = db.authorOf(db.snapshot().sequence() - 1);
         assertEquals(
                 List.of("set the retention of table kept", "placed hold case", "released hold case"),

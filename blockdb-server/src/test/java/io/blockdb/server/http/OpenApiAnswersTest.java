@@ -67,7 +67,7 @@ class OpenApiAnswersTest {
             listing();
             proofs();
             erasing();
-            retention();
+            new AskingAboutRetention(asking).everything();
             verifying(server);
             new AskingInTransactions(asking).everything(server);
             ask("put").body("{\"key\":\"last\",\"value\":\"\"}").expect(201);
@@ -171,24 +171,6 @@ class OpenApiAnswersTest {
                 .body("{\"table\":\"customers\",\"operations\":[{\"type\":\"delete\",\"key\":\"none\"}]}")
                 .expect(404);
         customer("customer-7", "c\",\"ttl_seconds\":100000,\"table\":\"customers");
-    }
-
-    private void retention() throws IOException {
-        ask("createTable")
-                .body("{\"name\":\"kept\",\"erasable\":true,\"keep\":\"10y\",\"erase_after\":\"11y\"}")
-                .expect(201);
-        for (String id : List.of("alterTable", "alterTableByPost")) {
-            ask(id).with("name", "kept").body("{\"keep\":\"9y\"}").expect(409);
-        }
-        ask("listTables").expect(200);
-        ask("placeHold").expect(201);
-        ask("placeHold").expect(200);
-        String other = "\"table\":\"kept\",\"prefix\":\"/w==\",\"encoding\":\"base64\",\"reason\":\"r\"}";
-        ask("placeHold").body("{\"name\":\"case-17\"," + other).expect(409);
-        ask("placeHold").body("{\"name\":\"binary\"," + other).expect(201);
-        ask("listHolds").expect(200);
-        ask("releaseHold").expect(200);
-        ask("releaseHold").expect(404);
     }
 
     /** Writes a customer. The value may be followed by further fields, which must then include the table. */

@@ -11,6 +11,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.RetentionTable;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.io.Environment;
@@ -153,17 +154,23 @@ public final class Writes {
     /** Generates the salts and checks the limits, in the caller's thread. */
     private Batch prepare(
             List<Operation> operations, String author, byte @Nullable [] requestId, List<Condition> conditions) {
-        if (replication != null
-                && !operations.isEmpty()
-                && operations.get(0) instanceof Operation.RaiseLevel raise
-                && raise.level() > state.level()) {
-            replication.requireLevel(raise.level());
+        int level = operations.isEmpty() ? 0 : levelToRead(operations.get(0));
+        if (replication != null && level > state.level()) {
+            replication.requireLevel(level);
         }
         byte[][] salts = new byte[operations.size()][];
         for (int i = 0; i < salts.length; i++) {
             salts[i] = salt(operations.get(i));
         }
         return new Batch(author, operations, List.of(salts), requestId, conditions);
+    }
+
+    /** The level that all members must know before they get a batch with this first operation, even if they refuse it. */
+    private static int levelToRead(Operation first) {
+        if (first instanceof Operation.RaiseLevel raise) {
+            return raise.level();
+        }
+        return first instanceof Operation.ReleaseHold ? RetentionTable.LEVEL : 0;
     }
 
     private byte[] salt(Operation operation) {

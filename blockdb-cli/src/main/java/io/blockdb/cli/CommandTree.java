@@ -30,11 +30,13 @@ import io.blockdb.cli.proofs.AuditCommand;
 import io.blockdb.cli.proofs.CheckConsistencyCommand;
 import io.blockdb.cli.proofs.CheckExportCommand;
 import io.blockdb.cli.proofs.CheckReceiptCommand;
+import io.blockdb.cli.proofs.CheckStateCommand;
 import io.blockdb.cli.proofs.CheckpointCommand;
 import io.blockdb.cli.proofs.KeyCommand;
 import io.blockdb.cli.proofs.ProveConsistencyCommand;
 import io.blockdb.cli.proofs.ReceiptCommand;
 import io.blockdb.cli.proofs.VerifyCommand;
+import io.blockdb.cli.tables.HoldCommand;
 import io.blockdb.cli.tables.IndexCommand;
 import io.blockdb.cli.tables.TableCommand;
 import java.nio.file.Path;
@@ -72,12 +74,14 @@ public final class CommandTree {
                         "audit",
                         "receipt",
                         "check-receipt",
+                        "check-state",
                         "checkpoint",
                         "key",
                         "prove-consistency",
                         "check-consistency",
                         "check-export",
-                        "erase"));
+                        "erase",
+                        "hold"));
         GROUPS.put("Maintenance", List.of("stats", "auth", "cluster", "backup", "restore", "doctor", "bench"));
         GROUPS.put("Other", List.of("interactive", "completion", "help"));
     }
@@ -179,6 +183,10 @@ public final class CommandTree {
                 return new ProveConsistencyCommand();
             case "erase":
                 return new EraseCommand();
+            case "hold":
+                return new HoldCommand();
+            case "check-state":
+                return new CheckStateCommand();
             case "check-receipt":
                 return new CheckReceiptCommand();
             case "check-consistency":

@@ -1,6 +1,7 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;
@@ -15,6 +16,8 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.At;
 import io.blockdb.service.Entry;
 import io.blockdb.service.Moment;
@@ -57,9 +60,14 @@ public interface Database {
         return Task.await(writable().write(batch, Runnable::run)).commit();
     }
 
-    /** As {@link Store#define}. */
+    /** As {@link Store#define(Operation, String)}. */
     default Commit define(Operation definition) throws IOException {
-        return writable().define(definition, "");
+        return define(List.of(definition));
+    }
+
+    /** As {@link Store#define(List, String)}. */
+    default Commit define(List<Operation> definitions) throws IOException {
+        return writable().define(definitions, "");
     }
 
     /** As {@link Store#expiryAfter}. May be called from any thread. */
@@ -76,6 +84,11 @@ public interface Database {
     ErasedValue erase(
             TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
             throws IOException;
+
+    /** As {@link io.blockdb.db.Retention#eraseDue}. A server does that by itself. */
+    default long eraseDue() throws IOException {
+        throw new NotAllowedException("old values are erased on request only in a directory, outside of a transaction");
+    }
 
     /** Visits the erasures in the order of the erased sequences. */
     void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException;
@@ -160,6 +173,12 @@ public interface Database {
 
     /** The receipt of an entry. If no checkpoint covers the entry, one is signed, however long that takes. */
     Receipt receipt(EntryKey entry) throws IOException;
+
+    /** Prepares the proofs of a proved table, unless a server does that in the background. */
+    default void buildProofs(TableName table, CopyProgress progress) throws IOException {}
+
+    /** One page of a proof of state. It is not checked here. */
+    StateProof prove(StateQuestion question) throws IOException;
 
     /** Proves that the first {@code from} blocks are unchanged among the first {@code to}. */
     ConsistencyProof consistency(long from, long to) throws IOException;

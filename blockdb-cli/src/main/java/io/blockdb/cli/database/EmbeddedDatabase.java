@@ -14,10 +14,13 @@ import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.db.ProvedTables;
 import io.blockdb.db.Stats;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.LocalStore;
@@ -121,6 +124,11 @@ public final class EmbeddedDatabase implements Database, Replica {
     }
 
     @Override
+    public long eraseDue() throws IOException {
+        return db.retention().eraseDue();
+    }
+
+    @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
         beforeReading.run();
         db.erasures(pendingOnly, visitor);
@@ -198,6 +206,16 @@ public final class EmbeddedDatabase implements Database, Replica {
 
     private boolean covers(@Nullable Checkpoint signed, long sequence) throws IOException {
         return signed != null && signed.treeSize() > db.blockOf(sequence).height();
+    }
+
+    @Override
+    public void buildProofs(TableName table, CopyProgress progress) throws IOException {
+        db.provedTables().build(table, progress);
+    }
+
+    @Override
+    public StateProof prove(StateQuestion question) throws IOException {
+        return db.provedTables().prove(question, ProvedTables.LIMIT_MAX);
     }
 
     @Override

@@ -21,6 +21,7 @@ import io.blockdb.ledger.NotBegunException;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,6 +44,8 @@ public final class LedgerState implements OpenLedger {
     /** Changed under {@link #commitLock}. */
     private volatile int level;
 
+    private volatile Runnable levelListener = () -> {};
+
     /** Held while syncing, so that {@link #syncedPosition} never decreases. */
     private final Object syncLock = new Object();
 
@@ -53,6 +56,8 @@ public final class LedgerState implements OpenLedger {
     private volatile Position syncedPosition;
     private volatile @Nullable Throwable failure;
     private volatile boolean stopped;
+
+    private volatile Supplier<@Nullable String> provingProblem = () -> null;
 
     /** Null if the database is open for writing. */
     private volatile @Nullable Following follower;
@@ -183,8 +188,17 @@ public final class LedgerState implements OpenLedger {
 
     /** Records what a new block has changed. The committer calls this. */
     public void appended(LedgerId id, int newLevel) {
+        boolean raised = newLevel != level;
         ledgerId = id;
         level = newLevel;
+        if (raised) {
+            levelListener.run();
+        }
+    }
+
+    /** Sets what the committer runs after the level has risen. It must not block. */
+    public void onLevel(Runnable listener) {
+        levelListener = listener;
     }
 
     /** Records a proposal that is in the ledger and the index, or has added nothing. The committer calls this. */
@@ -347,10 +361,18 @@ public final class LedgerState implements OpenLedger {
         return cause != null ? cause : index.failure();
     }
 
+    /** Sets what describes a problem of the proved tables. */
+    public void reportProblemsOf(Supplier<@Nullable String> proving) {
+        provingProblem = proving;
+    }
+
     /** As {@code Engine.upkeepProblem}. */
     public @Nullable String upkeepProblem() {
         IOException tree = readOnly ? null : ledger.tree().failure();
         String problem = index.problem();
+        if (tree == null && problem == null) {
+            return provingProblem.get();
+        }
         return tree == null || problem != null
                 ? problem
                 : "there are no proofs until the ledger tree is rebuilt: " + tree.getMessage();

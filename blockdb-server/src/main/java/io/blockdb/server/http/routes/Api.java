@@ -94,6 +94,8 @@ public record Api(
                         new TileResource(targets, ledgers.tiles()).routes(),
                         new WitnessResource(witnesses, ledgers.proofs()).routes(),
                         new AnchorResource(targets, monitoring.anchors()).routes(),
+                        new HoldResource(targets, reading).routes(),
+                        new StateResource(targets, reading, ledgers.proofs()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),

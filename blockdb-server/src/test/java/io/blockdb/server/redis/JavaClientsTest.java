@@ -151,6 +151,7 @@ class JavaClientsTest {
                 DefaultJedisClientConfig.builder()
                         .protocol(protocol)
                         .clientName("test")
+                        .timeoutMillis((int) TimeUnit.SECONDS.toMillis(WAIT_SECONDS))
                         .build());
     }
 

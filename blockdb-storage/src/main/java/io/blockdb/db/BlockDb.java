@@ -8,6 +8,7 @@ import io.blockdb.db.commit.Appender;
 import io.blockdb.db.commit.Founding;
 import io.blockdb.db.commit.LocalReplication;
 import io.blockdb.db.commit.StoppedMember;
+import io.blockdb.db.commit.Sweeper;
 import io.blockdb.db.commit.Writes;
 import io.blockdb.db.copies.Backup;
 import io.blockdb.db.copies.ProofExport;
@@ -15,6 +16,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.open.Opener;
+import io.blockdb.db.proved.Provers;
 import io.blockdb.db.search.FieldIndexVerifier;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.UniqueLookup;
@@ -84,12 +86,14 @@ public final class BlockDb implements AutoCloseable {
     private final Scrubber scrubber;
     private final Signing signing;
     private final Erasing erasing;
+    private final Sweeper sweeper;
     private final StatsReader figures;
     private final BlockInfos blocks;
     private final Views views;
     private final Transactions transactions;
     private final ShardLedger shard;
     private final FieldIndexes fieldIndexes;
+    private final Provers provers;
     private final List<String> recoveryNotes;
     private final AtomicBoolean closed = new AtomicBoolean();
 
@@ -111,6 +115,8 @@ public final class BlockDb implements AutoCloseable {
         this.writes = new Writes(state, fieldIndexes, options, replication);
         this.scrubber = new Scrubber(directory, options, state);
         this.signing = new Signing(directory, options, state, operations -> writes.system(operations, ""), replication);
+        this.provers =
+                new Provers(directory, options, state, signing, root -> writes.system(List.of(root), ""), replication);
         this.blocks = new BlockInfos(state);
         this.views = new Views(state, clock, blocks);
         this.transactions = new Transactions(this::present, state.catalog(), writes, state.timings());
@@ -118,6 +124,15 @@ public final class BlockDb implements AutoCloseable {
         this.erasing = new Erasing(state, directory, options.environment().fileSystem());
         fieldIndexes.begin();
         this.figures = new StatsReader(directory, options, state, maintenance, recoveryNotes);
+        this.sweeper = new Sweeper(
+                state,
+                views,
+                blocks,
+                clock,
+                (due, reason, progress) -> erasing.await(shard.sweep(due, reason, progress)));
+        if (replication != null && options.backgroundErasure() && !options.readOnly()) {
+            sweeper.start(replication);
+        }
     }
 
     /**
@@ -187,6 +202,7 @@ public final class BlockDb implements AutoCloseable {
             Opener.Opened opened = opener(data, options).open();
             BlockDb database = new BlockDb(data, options, opened, replication);
             database.scrubber.start();
+            database.provers.begin();
             return database;
         } catch (IOException | RuntimeException | Error e) {
             data.closeAfter(e);
@@ -352,7 +368,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        return writes.createIndex(new Operation.CreateIndex(table, name, fields, false), author);
+        return writes.define(List.of(new Operation.CreateIndex(table, name, fields, false)), author);
     }
 
     /**
@@ -363,7 +379,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createUniqueIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        return writes.createIndex(new Operation.CreateIndex(table, name, fields, true), author);
+        return writes.define(List.of(new Operation.CreateIndex(table, name, fields, true)), author);
     }
 
     /**
@@ -399,6 +415,12 @@ public final class BlockDb implements AutoCloseable {
 
     // ---- Erasing
 
+    /** The retention rules and legal holds, which decide what may be erased, and when. */
+    public Retention retention() {
+        checkOpen();
+        return new Retention(this::view, writes, sweeper);
+    }
+
     /**
      * Erases the value of one entry. From now on every read of the value throws {@link ErasedException}, also in older
      * snapshots, and a write-once key accepts no other value. When this returns, the erasure is recorded and durable.
@@ -409,7 +431,8 @@ public final class BlockDb implements AutoCloseable {
      * @param sequence sequence of the entry, as {@link #history} returns it
      * @param reason why the value is erased, at most 4,096 bytes of UTF-8. It stays in the ledger for good
      * @param author who erases the value, or an empty string
-     * @throws RefusedException if there is no such entry, if it belongs to another key, or if its value has no salt
+     * @throws RefusedException if there is no such entry, if it belongs to another key, if its value has no salt, or
+     *     if a {@link #retention} rule or a hold protects it
      */
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
         checkOpen();
@@ -693,6 +716,12 @@ public final class BlockDb implements AutoCloseable {
         return signing.consistency(from, to);
     }
 
+    /** Proofs that a revision is the newest, that a key is absent, or that a list is complete. */
+    public ProvedTables provedTables() {
+        checkOpen();
+        return new ProvedTables(provers, writes);
+    }
+
     /** All signing keys of this ledger, active and retired, oldest first. */
     public List<LedgerKey> keys() throws IOException {
         checkOpen();
@@ -745,13 +774,14 @@ public final class BlockDb implements AutoCloseable {
     }
 
     /**
-     * Signs the blocks that another member of the cluster has signed, after reading them back.
+     * Signs the blocks that another member of the cluster has signed, after reading them back. The confirmation of a
+     * proof of state is signed too, if this database has computed the same root.
      *
      * @throws CannotSignException if this database has other blocks, or cannot sign
      */
     public Checkpoint cosign(Checkpoint signed) throws IOException {
         checkOpen();
-        return signing.cosign(signed);
+        return provers.cosign(signed);
     }
 
     // ---- Verifying
@@ -774,7 +804,7 @@ public final class BlockDb implements AutoCloseable {
         VerifyReport report = Verifier.open(
                         directory, options, state, BlockDb::openToVerify, scope, progress, System::nanoTime)
                 .runWhile(this::checkOpen);
-        return new FieldIndexVerifier(state, fieldIndexes, options).addTo(report, scope);
+        return new FieldIndexVerifier(directory, state, fieldIndexes, options).addTo(report, scope);
     }
 
     /**
@@ -862,7 +892,9 @@ public final class BlockDb implements AutoCloseable {
         if (!closed.compareAndSet(false, true)) {
             return;
         }
+        sweeper.close();
         scrubber.close();
+        provers.close();
         signing.stop();
         writes.close();
         Index index = state.index();

@@ -3,6 +3,7 @@ package io.blockdb.db.rules;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
+import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Planned;
@@ -108,6 +109,12 @@ public final class Standing {
 
     public List<Planned> planned() {
         return planned;
+    }
+
+    /** The height of the new block. */
+    long height() {
+        LedgerPoint head = ledger == null ? null : ledger.head();
+        return head == null ? 0 : head.blocks();
     }
 
     /** The sequence that the next accepted entry gets. */
@@ -296,6 +303,11 @@ public final class Standing {
         return sequence >= firstSequence
                 ? plannedEntry(planned.get((int) (sequence - firstSequence)), sequence)
                 : stored(lastBlock.of(sequence), sequence, false);
+    }
+
+    /** The time of the block of an entry that is not planned. */
+    long timeOf(long sequence) throws IOException {
+        return lastBlock.of(sequence).header().timestamp();
     }
 
     private Entry plannedEntry(Planned entry, long sequence) throws IOException {

@@ -176,6 +176,31 @@ tests:
               summary: "No server of other writes the continuous backup"
               description: "The leader writes it. Give all members the same backup.url."
 
+  - name: a bucket falls behind, and a witness refuses
+    interval: 1m
+    input_series:
+      - series: blockdb_anchor_age_seconds{job="blockdb", instance="a", anchor="bucket"}
+        values: 0+60x90
+      - series: blockdb_anchor_inconsistent{job="blockdb", instance="a", anchor="w", shard="2"}
+        values: 0+0x9 1
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BlockDBAnchorInconsistent}
+      - eval_time: 10m
+        alertname: BlockDBAnchorInconsistent
+        exp_alerts:
+          - exp_labels: {severity: critical, job: blockdb, instance: a, anchor: w, shard: "2"}
+            exp_annotations:
+              summary: "a (shard 2): anchor w knows another history"
+              description: "The ledger was changed, or an older copy was restored. Run 'blockdb-cli audit', and see docs/anchors.md."
+      - {eval_time: 60m, alertname: BlockDBAnchorLate}
+      - eval_time: 75m
+        alertname: BlockDBAnchorLate
+        exp_alerts:
+          - exp_labels: {severity: warning, job: blockdb, instance: a, anchor: bucket}
+            exp_annotations:
+              summary: "a: anchor bucket is more than an hour behind"
+              description: "A change of the newer blocks would go unnoticed. GET /health gives the cause."
+
   - name: node2 restarts quickly, node3 stays behind, and its watchdog acts
     interval: 1m
     input_series:

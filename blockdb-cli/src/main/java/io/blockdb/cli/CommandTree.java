@@ -26,14 +26,17 @@ import io.blockdb.cli.frame.ServerSettings;
 import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.PathText;
+import io.blockdb.cli.proofs.AuditCommand;
 import io.blockdb.cli.proofs.CheckConsistencyCommand;
 import io.blockdb.cli.proofs.CheckExportCommand;
 import io.blockdb.cli.proofs.CheckReceiptCommand;
+import io.blockdb.cli.proofs.CheckStateCommand;
 import io.blockdb.cli.proofs.CheckpointCommand;
 import io.blockdb.cli.proofs.KeyCommand;
 import io.blockdb.cli.proofs.ProveConsistencyCommand;
 import io.blockdb.cli.proofs.ReceiptCommand;
 import io.blockdb.cli.proofs.VerifyCommand;
+import io.blockdb.cli.tables.HoldCommand;
 import io.blockdb.cli.tables.IndexCommand;
 import io.blockdb.cli.tables.TableCommand;
 import java.nio.file.Path;
@@ -68,14 +71,17 @@ public final class CommandTree {
                 "Ledger and proofs",
                 List.of(
                         "verify",
+                        "audit",
                         "receipt",
                         "check-receipt",
+                        "check-state",
                         "checkpoint",
                         "key",
                         "prove-consistency",
                         "check-consistency",
                         "check-export",
-                        "erase"));
+                        "erase",
+                        "hold"));
         GROUPS.put("Maintenance", List.of("stats", "auth", "cluster", "backup", "restore", "doctor", "bench"));
         GROUPS.put("Other", List.of("interactive", "completion", "help"));
     }
@@ -165,6 +171,8 @@ public final class CommandTree {
                 return new TxCommand();
             case "verify":
                 return new VerifyCommand();
+            case "audit":
+                return new AuditCommand();
             case "receipt":
                 return new ReceiptCommand();
             case "checkpoint":
@@ -175,6 +183,10 @@ public final class CommandTree {
                 return new ProveConsistencyCommand();
             case "erase":
                 return new EraseCommand();
+            case "hold":
+                return new HoldCommand();
+            case "check-state":
+                return new CheckStateCommand();
             case "check-receipt":
                 return new CheckReceiptCommand();
             case "check-consistency":

@@ -33,8 +33,9 @@ record Example(String place, String language, String given, String text) {
     private static final Set<String> OF_OTHER_TESTS =
             Set.of("first screen", "walk-through", "example", "by-hand", "start", "run", "follow");
 
-    /** Their examples need several machines, or files of the reader. */
-    private static final Set<String> PAGES_NOT_RUN = Set.of("docs/cluster.md", "docs/shards.md", "docs/import.md");
+    /** Their examples need several machines, or files of the reader. {@link AnchorsIT} runs docs/anchors.md. */
+    private static final Set<String> PAGES_NOT_RUN =
+            Set.of("docs/anchors.md", "docs/cluster.md", "docs/shards.md", "docs/import.md");
 
     /** The pages of the manual, relative to the root of the project. */
     static List<String> pages() throws IOException {

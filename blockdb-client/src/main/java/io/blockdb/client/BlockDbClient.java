@@ -1,6 +1,7 @@
 package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.base.TableName;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.client.wire.Call;
 import io.blockdb.client.wire.EntryCalls;
@@ -9,9 +10,11 @@ import io.blockdb.client.wire.Fields;
 import io.blockdb.client.wire.Problem;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.db.Hits;
+import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.Demands;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProvedEntry;
@@ -19,6 +22,7 @@ import io.blockdb.service.Detail;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Proofs.</b> With the ledger's verifier keys, {@link #receipt(Key)}, {@link #getVerified} and
  * {@link #checkpoint} check what the server returns, and remember the newest checkpoint. A checkpoint that does not
- * continue the remembered one is rejected, whoever signed it: {@link LedgerConflictException} carries both. The results
- * of all other methods are not proved.
+ * continue the remembered one is rejected, whoever signed it: {@link LedgerConflictException} carries both. The reads
+ * of {@link #proved} also prove that nothing is missing. The results of all other methods are not proved.
  *
  * <p><b>Errors</b> are {@link BlockDbClientException}s, which are unchecked. Futures fail with the same exceptions. An
  * interrupt ends a waiting call, and the thread's interrupt flag stays set.
@@ -177,7 +181,8 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public Table createTable(Table table) {
         TablePolicy policy = TablePolicy.valueOf(table.policy().name());
-        return writes.table(AdminCalls.createTable(table.name(), policy, table.erasable()));
+        return writes.table(AdminCalls.defineTable(
+                List.of(new Operation.CreateTable(TableName.of(table.name()), policy, table.erasable()))));
     }
 
     /**
@@ -186,7 +191,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
      */
     public Table alterTable(String name, boolean erasable) {
-        return writes.table(AdminCalls.alterTable(name, erasable));
+        return writes.table(AdminCalls.defineTable(List.of(new Operation.AlterTable(TableName.of(name), erasable))));
     }
 
     // ---- Reading
@@ -401,6 +406,25 @@ public final class BlockDbClient implements AutoCloseable {
     // ---- Proving
 
     /**
+     * The reads of proved tables. Each of them proves that nothing is missing, or throws.
+     *
+     * @throws IllegalStateException if the client has no verifier keys
+     */
+    public ProvedReads proved() {
+        return new ProvedReads(trusted(), InstantSource.system());
+    }
+
+    /**
+     * Switches the proofs of state of a table on or off. The server reads the table's entries in the background.
+     *
+     * @throws RefusedException if the table does not exist, or is switched off and was never proved
+     * @throws OutcomeUnknownException if the change may have been made; the client does not repeat it
+     */
+    public Table setProved(String name, boolean proved) {
+        return writes.table(AdminCalls.defineTable(List.of(new Operation.SetProved(TableName.of(name), proved))));
+    }
+
+    /**
      * Returns the receipt of a key's newest entry after checking it. Empty if the server says that the key was never
      * written, which is not proved. The entry may be a deletion, or have expired.
      *
@@ -469,7 +493,23 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws LedgerConflictException if one of its checkpoints does not continue the remembered one
      */
     public ProvedBundle bundle(String transaction) {
-        return trusted().bundle(transaction);
+        return bundle(transaction, Demands.NONE);
+    }
+
+    /** Like {@link #bundle(String)}, with cosignatures or a time stamp in each part. Fails as {@link #endorsed} does. */
+    public ProvedBundle bundle(String transaction, Demands demands) {
+        return trusted().bundle(transaction, demands);
+    }
+
+    /**
+     * Returns a receipt of the same entry that carries cosignatures or a time stamp, after checking it.
+     *
+     * @throws RefusedException with status 409 until the server's anchors have confirmed the entry
+     * @throws UnprovedException if the new receipt is invalid, or does not meet the demands
+     * @throws LedgerConflictException if its checkpoint and the remembered one are not of one history
+     */
+    public ProvedReceipt endorsed(ProvedReceipt receipt, Demands demands) {
+        return trusted().endorsed(receipt, demands);
     }
 
     /**

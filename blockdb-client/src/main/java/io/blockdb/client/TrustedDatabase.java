@@ -8,16 +8,26 @@ import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.Demands;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StatePages;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.Wanted;
 import io.blockdb.service.ErrorCode;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -38,6 +48,12 @@ final class TrustedDatabase {
     private volatile List<LedgerId> related;
 
     private volatile @Nullable Ledgers learned;
+
+    /** For each ledger, the number of blocks after this client's newest write. */
+    private final Map<LedgerId, Long> written = new ConcurrentHashMap<>();
+
+    /** The last transaction over several shards, until {@link #written} has the blocks of its parts. */
+    private final AtomicReference<@Nullable String> spanning = new AtomicReference<>();
 
     /** @param layout null if there is one ledger */
     private record Ledgers(Keyring keys, @Nullable ShardLayout layout) {
@@ -207,6 +223,35 @@ final class TrustedDatabase {
         }
     }
 
+    /** The same entry under a checkpoint that meets the demands. That may be older than the remembered one. */
+    ProvedReceipt endorsed(ProvedReceipt plain, Demands demands) {
+        LedgerId id = plain.entry().checkpoint().origin().ledgerId();
+        Receipt asked = plain.receipt();
+        Receipt receipt = server.sender()
+                .call(server.of(id)
+                        .wanting(wanted(demands))
+                        .receipt(plain.entry().table(), asked.key(), asked.sequence()));
+        if (receipt.sequence() != asked.sequence()) {
+            throw new UnprovedException(
+                    "the receipt is for a different entry than the one requested", receipt.toJson(), null);
+        }
+        ProvedReceipt proved = ledger(id, server).check(receipt, null);
+        require(demands, proved.entry().checkpoint(), receipt::toJson);
+        return proved;
+    }
+
+    private static Wanted wanted(Demands demands) {
+        return new Wanted(demands.witnessed(), demands.stamped());
+    }
+
+    private static void require(Demands demands, Checkpoint checkpoint, Supplier<String> evidence) {
+        try {
+            demands.verify(checkpoint);
+        } catch (ProofException e) {
+            throw new UnprovedException("the proof does not meet the demands: " + e.getMessage(), evidence.get(), e);
+        }
+    }
+
     private void checkShard(LedgerId found, TableName table, byte[] key, Supplier<String> evidence) {
         LedgerId expected = ledgers().of(table, key);
         if (!table.isSystem() && !expected.equals(found)) {
@@ -218,10 +263,71 @@ final class TrustedDatabase {
         }
     }
 
-    ProvedBundle bundle(String transaction) {
+    // ---- Proofs of state
+
+    /** Makes later proofs of state at least as new as a write. */
+    void wrote(Commit commit) {
+        written.merge(commit.ledgerId(), commit.height() + 1, Math::max);
+        if (commit.transaction() != null) {
+            spanning.set(commit.transaction());
+        }
+    }
+
+    /** The ledgers that together answer a question. */
+    List<LedgerId> ledgersOf(StateQuestion question) {
+        return question.isAboutOneKey() ? List.of(ledgers().of(question.table(), question.key())) : all();
+    }
+
+    /** The checker of an answer. Without a number of blocks, the answer must have all that this client has seen. */
+    StatePages pagesOf(StateQuestion question) {
+        if (question.at().isPresent()) {
+            return new StatePages(question, ledgers().keys());
+        }
+        String transaction = spanning.get();
+        if (transaction != null && all().size() > 1) {
+            for (ProvedTransaction.Part part :
+                    bundle(transaction, Demands.NONE).transaction().parts()) {
+                written.merge(part.ledger(), part.outcome().height() + 1, Math::max);
+            }
+            spanning.compareAndSet(transaction, null);
+        }
+        Map<LedgerId, Long> seen = new HashMap<>(written);
+        for (LedgerId id : ledgersOf(question)) {
+            Checkpoint remembered = remembered(id);
+            seen.merge(id, remembered == null ? 0 : remembered.treeSize(), Math::max);
+        }
+        return new StatePages(
+                id -> question.atLeast(Math.max(question.atLeast(), seen.getOrDefault(id, 0L))),
+                ledgers().keys());
+    }
+
+    /** Fetches and checks the next page of a ledger. */
+    ProvedPage page(LedgerId id, StateQuestion question, int limit, StatePages pages) {
+        return cosignedIfNeeded(from -> {
+            StateProof proof = server.sender().call(from.of(id).state(question, limit));
+            ProvedState state;
+            try {
+                state = pages.add(proof);
+            } catch (ProofException e) {
+                throw new UnprovedException("the proof of state is invalid: " + e.getMessage(), proof.toJson(), e);
+            }
+            LedgerId found = state.checkpoint().origin().ledgerId();
+            if (!found.equals(id)) {
+                throw new UnprovedException(
+                        "ledger " + id + " was asked, but the proof is from ledger " + found, proof.toJson(), null);
+            }
+            // The question has checked how new the state is, so an older checkpoint of the same history will do.
+            ledger(id, server).trust(state.checkpoint(), null);
+            return new ProvedPage(proof, state);
+        });
+    }
+
+    // ---- Bundles
+
+    ProvedBundle bundle(String transaction, Demands demands) {
         Keyring keys = ledgers().keys();
-        ProvedBundle proved = cosignedIfNeeded(
-                from -> verified(server.sender().call(from.of(null).bundle(transaction)), keys));
+        ProvedBundle proved = cosignedIfNeeded(from -> verified(
+                server.sender().call(from.of(null).wanting(wanted(demands)).bundle(transaction)), keys));
         Bundle bundle = proved.bundle();
         if (!proved.transaction().id().equals(transaction)) {
             throw new UnprovedException(
@@ -229,6 +335,7 @@ final class TrustedDatabase {
         }
         for (ProvedTransaction.Part part : proved.transaction().parts()) {
             part.entries().forEach(entry -> checkShard(part.ledger(), entry.table(), entry.key(), bundle::toJson));
+            require(demands, part.outcome().checkpoint(), bundle::toJson);
             // A commit is final, so an older checkpoint of the same history will do.
             ledger(part.ledger(), server).trust(part.outcome().checkpoint(), null);
         }

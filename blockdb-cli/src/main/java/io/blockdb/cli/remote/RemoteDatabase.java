@@ -27,12 +27,16 @@ import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.db.ProvedTables;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.Wanted;
 import io.blockdb.service.Detail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
@@ -81,6 +85,16 @@ public final class RemoteDatabase implements Database {
      */
     public RemoteDatabase ledger(@Nullable LedgerId ledger, boolean cosigned) {
         return new RemoteDatabase(transport, connection, new ProofCalls(ledger, cosigned));
+    }
+
+    /** The same ledger, whose receipts and bundles carry what is wanted. */
+    public RemoteDatabase wanting(Wanted wanted) {
+        return new RemoteDatabase(transport, connection, proofs.wanting(wanted));
+    }
+
+    /** The newest checkpoint that carries what is wanted. */
+    public Checkpoint endorsed(Wanted wanted) throws IOException {
+        return ask(proofs.wanting(wanted).checkpoint(0));
     }
 
     /** Sends a call, and reports a refusal as the engine would. */
@@ -261,6 +275,11 @@ public final class RemoteDatabase implements Database {
 
     private IOException invalid(String proof, String why) {
         return new IOException(place() + " returned an invalid " + proof + ": " + why);
+    }
+
+    @Override
+    public StateProof prove(StateQuestion question) throws IOException {
+        return ask(proofs.state(question, ProvedTables.LIMIT_MAX));
     }
 
     @Override

@@ -10,7 +10,10 @@ import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.Wanted;
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,15 +27,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ledger the ledger to ask; null for the only one, shard 0, or the shard of a key
  * @param cosigned whether all members that hold the ledger should sign
+ * @param wanted what else the checkpoints should carry
  */
-public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
+public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wanted) {
     /** The calls without a ledger, which one member signs. */
     public static final ProofCalls USUAL = new ProofCalls(null, false);
 
     private static final String TEXT = "text/plain, application/problem+json";
 
+    /** The calls for proofs with only the ledger's own signatures. */
+    public ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
+        this(ledger, cosigned, Wanted.NOTHING);
+    }
+
+    /** The same calls for checkpoints that carry what is wanted. */
+    public ProofCalls wanting(Wanted other) {
+        return new ProofCalls(ledger, cosigned, other);
+    }
+
     private <T> Call<T> signed(Request request, Call.Reader<byte[], T> parser) {
         request.with("ledger", ledger).with("cosigned", cosigned).slow();
+        request.with("witnessed", wanted.witnessed()).with("stamped", wanted.stamped());
         return Call.of(request, answer -> parser.read(answer.body()));
     }
 
@@ -50,6 +65,25 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned) {
     public Call<Optional<Receipt>> layout() {
         return receipt(ShardLayout.TABLE, ShardLayout.KEY.getBytes(StandardCharsets.UTF_8), null)
                 .orEmpty(ErrorCode.NOT_FOUND, ErrorCode.FORBIDDEN);
+    }
+
+    /** One page of a proof of state. Without {@link StateQuestion#at()} it asks for the present. */
+    public Call<StateProof> state(StateQuestion question, int limit) {
+        TableName table = question.table();
+        Request request = switch (question.kind()) {
+            case KEY -> Request.get("/api/v1/state/key").key(table, question.key());
+            case HISTORY ->
+                Request.get("/api/v1/state/history").key(table, question.key()).with("limit", limit);
+            case PREFIX, RANGE ->
+                Request.get("/api/v1/state/scan")
+                        .with("encoding", "base64")
+                        .with("table", table)
+                        .with(question.kind() == StateQuestion.Kind.PREFIX ? "prefix" : "from", question.key())
+                        .with("to", question.end())
+                        .with("limit", limit);
+        };
+        request.with("at", question.at().isPresent() ? question.at().getAsLong() : null);
+        return signed(request.with("cursor", question.cursor()), StateProof::parse);
     }
 
     /** The bundle of a transaction. */

@@ -19,6 +19,7 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,6 +70,12 @@ public final class ProposalCodec {
     private static final int END_PART = 25;
     private static final int DECLARE_SHARDS = 26;
     private static final int CURRENT_RULES = 27;
+    private static final int SET_RETENTION = 28;
+    private static final int PLACE_HOLD = 29;
+    private static final int RELEASE_HOLD = 30;
+    private static final int SWEEP = 31;
+    private static final int SET_PROVED = 32;
+    private static final int ADD_ROOT = 33;
 
     private ProposalCodec() {}
 
@@ -147,6 +154,10 @@ public final class ProposalCodec {
         } else if (operation instanceof Operation.AlterTable alter) {
             out.u8(ALTER_TABLE).text(alter.table().toString());
             out.u8(alter.erasable() ? 1 : 0);
+        } else if (operation instanceof Operation.SetProved set) {
+            out.u8(SET_PROVED).text(set.table().toString()).u8(set.proved() ? 1 : 0);
+        } else if (operation instanceof Operation.AddRoot add) {
+            out.u8(ADD_ROOT).text(add.table().toString()).sized(add.root().encode());
         } else if (operation instanceof Operation.AddKey add) {
             out.u8(ADD_KEY).text(add.key().toString());
             out.text(add.node());
@@ -169,6 +180,22 @@ public final class ProposalCodec {
         } else if (operation instanceof Operation.DeleteIndex delete) {
             out.u8(DELETE_INDEX).text(delete.table().toString());
             out.text(delete.name());
+        } else {
+            writeOfRetention(out, operation);
+        }
+    }
+
+    private static void writeOfRetention(ByteWriter out, Operation operation) {
+        if (operation instanceof Operation.SetRetention set) {
+            out.u8(SET_RETENTION).text(set.table().toString()).i64(set.keep()).i64(set.eraseAfter());
+        } else if (operation instanceof Operation.PlaceHold place) {
+            out.u8(PLACE_HOLD).text(place.name()).text(place.table().toString());
+            out.sized(place.prefix()).text(place.reason());
+        } else if (operation instanceof Operation.ReleaseHold release) {
+            out.u8(RELEASE_HOLD).text(release.name()).text(release.reason());
+        } else if (operation instanceof Operation.Sweep sweep) {
+            out.u8(SWEEP).text(sweep.table().toString());
+            out.i64(sweep.rule()).i64(sweep.next()).i64(sweep.held()).i64(sweep.seen());
         } else {
             writeOfShards(out, operation);
         }
@@ -293,6 +320,8 @@ public final class ProposalCodec {
             case DELETE -> new Operation.Delete(table(in), in.sized());
             case CREATE_TABLE -> new Operation.CreateTable(table(in), TablePolicy.parse(in.text()), in.u8() == 1);
             case ALTER_TABLE -> new Operation.AlterTable(table(in), in.u8() == 1);
+            case SET_PROVED -> new Operation.SetProved(table(in), in.u8() == 1);
+            case ADD_ROOT -> new Operation.AddRoot(table(in), StateRoot.parse(in.sized()));
             case ADD_KEY -> new Operation.AddKey(VerifierKey.parse(in.text()), in.text());
             case RETIRE_KEY -> new Operation.RetireKey(VerifierKey.parse(in.text()), in.text());
             case ERASE -> new Operation.Erase(in.i64(), in.text());
@@ -301,6 +330,10 @@ public final class ProposalCodec {
             case CREATE_INDEX -> new Operation.CreateIndex(table(in), in.text(), in.text(), false);
             case CREATE_UNIQUE_INDEX -> new Operation.CreateIndex(table(in), in.text(), in.text(), true);
             case DELETE_INDEX -> new Operation.DeleteIndex(table(in), in.text());
+            case SET_RETENTION -> new Operation.SetRetention(table(in), in.i64(), in.i64());
+            case PLACE_HOLD -> new Operation.PlaceHold(in.text(), table(in), in.sized(), in.text());
+            case RELEASE_HOLD -> new Operation.ReleaseHold(in.text(), in.text());
+            case SWEEP -> new Operation.Sweep(table(in), in.i64(), in.i64(), in.i64(), in.i64());
             case PREPARE -> new Operation.Prepare(in.text(), LedgerId.of(in.bytes(LedgerId.LENGTH)), in.i64());
             case DECIDE -> new Operation.Decide(in.text(), parts(in));
             case END_PART -> new Operation.EndPart(in.text(), in.i64());

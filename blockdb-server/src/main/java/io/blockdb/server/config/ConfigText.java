@@ -19,16 +19,18 @@ final class ConfigText {
             "# A leading ~/ in a path is the home directory of the user that runs the server.",
             "# 'blockdb-server --check-config' finds mistakes in this file, '--print-config' shows which settings are in force.");
 
-    private static final Map<String, String> ABOUT = Map.of(
-            "server", "Address and HTTP.",
-            "tls", "Certificates. SIGHUP reloads the files.",
-            "database", "The data directory and the storage engine.",
-            "backup", "The continuous backup.",
-            "auth", "Authentication and lockout.",
-            "limits", "Limits on what a client can make the server store, read or wait for.",
-            "logging", "What is logged, and where.",
-            "cluster", "This node and its peers.",
-            "redis", "The protocol of Redis.");
+    private static final Map<String, String> ABOUT = Map.ofEntries(
+            Map.entry("server", "Address and HTTP."),
+            Map.entry("tls", "Certificates. SIGHUP reloads the files."),
+            Map.entry("database", "The data directory and the storage engine."),
+            Map.entry("backup", "The continuous backup."),
+            Map.entry("auth", "Authentication and lockout."),
+            Map.entry("limits", "Limits on what a client can make the server store, read or wait for."),
+            Map.entry("logging", "What is logged, and where."),
+            Map.entry("anchors", "Checkpoints that others keep protect against the operator. See docs/anchors.md."),
+            Map.entry("witness", "This server as a witness for other logs. See docs/witnesses.md."),
+            Map.entry("cluster", "This node and its peers."),
+            Map.entry("redis", "The protocol of Redis."));
 
     private ConfigText() {}
 

@@ -3,6 +3,7 @@ package io.blockdb.server.config;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.db.Options;
 import io.blockdb.proof.KeyHolder;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param server address and HTTP
  * @param tls certificates
  * @param limits what a client can make the server store, read or wait for
+ * @param anchors where checkpoints are sent
+ * @param witnessing the witnesses of this server, and this server as a witness
  * @param cluster this node and its peers
  * @param auth authentication and lockout
  * @param logging what is logged, and where
@@ -31,6 +34,8 @@ public record ServerConfig(
         Server server,
         Tls tls,
         Limits limits,
+        Anchors anchors,
+        Witnessing witnessing,
         Cluster cluster,
         Auth auth,
         Logging logging,
@@ -61,6 +66,7 @@ public record ServerConfig(
      * @param checkpointInterval as {@link Options#checkpointIntervalMillis}
      * @param checkpointAtClose as {@link Options#checkpointAtClose}
      * @param scrubBytesPerSecond as {@link Options#scrubBytesPerSecond}
+     * @param backgroundErasure as {@link Options#backgroundErasure}
      * @param backupDir directory for backups that clients request; null: such requests are refused
      */
     public record Database(
@@ -85,6 +91,7 @@ public record ServerConfig(
             Duration checkpointInterval,
             boolean checkpointAtClose,
             long scrubBytesPerSecond,
+            boolean backgroundErasure,
             @Nullable Path backupDir) {}
 
     /**
@@ -190,6 +197,32 @@ public record ServerConfig(
             int watchersPerAddress,
             int watchBacklog,
             Duration watchHeartbeat) {}
+
+    /**
+     * Where checkpoints are sent.
+     *
+     * @param interval shortest time between two checkpoints of a ledger
+     * @param bucket a locked bucket, as {@code s3://bucket/prefix}; null: none
+     * @param bucketLock how long a checkpoint stays locked there
+     * @param stampUrl a time-stamping authority; null: none
+     * @param stampCa PEM file with its root certificate; null exactly if there is no authority
+     * @param webhook a web hook; null: none
+     * @param webhookToken its bearer token; null: none
+     */
+    public record Anchors(
+            Duration interval,
+            @Nullable String bucket,
+            Duration bucketLock,
+            @Nullable URI stampUrl,
+            @Nullable Path stampCa,
+            @Nullable URI webhook,
+            @Nullable String webhookToken) {
+        /** Leaves out the token and the addresses, which may contain one. */
+        @Override
+        public String toString() {
+            return "Anchors[interval=" + interval + ", bucket=" + bucket + "]";
+        }
+    }
 
     /**
      * The PEM files with which a node proves that it belongs to the cluster.
@@ -403,7 +436,8 @@ public record ServerConfig(
                 cluster.transactionTimeout,
                 cluster.watchdogTimeout,
                 member);
-        return new ServerConfig(database, backup, server, tls, limits, changed, auth, logging, redis);
+        return new ServerConfig(
+                database, backup, server, tls, limits, anchors, witnessing, changed, auth, logging, redis);
     }
 
     /** The engine's options for these settings. */
@@ -428,6 +462,7 @@ public record ServerConfig(
                 .withCheckpointIntervalMillis(database.checkpointInterval.toMillis())
                 .withCheckpointAtClose(database.checkpointAtClose)
                 .withScrubBytesPerSecond(database.scrubBytesPerSecond)
+                .withBackgroundErasure(database.backgroundErasure)
                 .withLedgerName(cluster.name)
                 .withNodeName(cluster.nodeId);
     }

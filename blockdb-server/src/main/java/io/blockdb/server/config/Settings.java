@@ -16,6 +16,8 @@ final class Settings {
                     AuthSettings.ALL,
                     LimitSettings.ALL,
                     LoggingSettings.ALL,
+                    AnchorSettings.ALL,
+                    WitnessSettings.ALL,
                     ClusterSettings.ALL,
                     RedisSettings.ALL)
             .<Setting<?>>flatMap(List::stream)
@@ -51,6 +53,8 @@ final class Settings {
                 ServerSettings.config(values),
                 ServerSettings.tls(values),
                 LimitSettings.config(values),
+                AnchorSettings.config(values),
+                WitnessSettings.config(values),
                 ClusterSettings.config(values),
                 AuthSettings.config(values),
                 LoggingSettings.config(values),

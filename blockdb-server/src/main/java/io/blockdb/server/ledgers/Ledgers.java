@@ -1,5 +1,6 @@
 package io.blockdb.server.ledgers;
 
+import io.blockdb.server.anchors.Anchors;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param proofs receipts, checkpoints and keys
  * @param blocks the blocks themselves
+ * @param tiles the ledger tree as a tiled log
  * @param reports verification, lists and figures
  * @param upkeep erasures and backups
  * @param backup the continuous backup
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 public record Ledgers(
         Proofs proofs,
         Blocks blocks,
+        Tiles tiles,
         Reports reports,
         Upkeep upkeep,
         BackupTask backup,
@@ -33,10 +36,17 @@ public record Ledgers(
      * @param backup the continuous backup, which the caller closes
      */
     public static Ledgers of(
-            Node node, InstantSource clock, Warnings warnings, @Nullable Path backups, BackupTask backup) {
+            Node node,
+            Anchors anchors,
+            InstantSource clock,
+            Warnings warnings,
+            @Nullable Path backups,
+            BackupTask backup) {
+        Blocks blocks = new Blocks(node);
         return new Ledgers(
-                new Proofs(node),
-                new Blocks(node),
+                new Proofs(node, anchors),
+                blocks,
+                new Tiles(node, blocks),
                 new Reports(node, new Integrity(node, clock, warnings), backup),
                 new Upkeep(node, backups, backup),
                 backup,

@@ -84,6 +84,14 @@ public interface Node extends Replica, AutoCloseable {
         return database().checkpoint();
     }
 
+    /**
+     * Adds the signatures of a majority of the cluster to a checkpoint that this server has signed. Each member checks the
+     * confirmation of a proof of state for itself.
+     */
+    default Checkpoint cosigned(Checkpoint own) throws IOException {
+        return own;
+    }
+
     /** Id of the ledger in hex; empty before the database was first opened or created. */
     String ledgerId();
 
@@ -143,6 +151,9 @@ public interface Node extends Replica, AutoCloseable {
 
     /** Sets what answers the questions of other nodes. */
     default void answerWith(Function<byte[], CompletableFuture<byte[]>> answers) {}
+
+    /** Sets what answers the questions that begin with a topic, in place of {@link #answerWith}. */
+    default void answerAbout(String topic, Function<byte[], CompletableFuture<byte[]>> answers) {}
 
     /** The shards of this node's cluster, or null if it has one ledger. With shards, {@link #database} is shard 0. */
     default @Nullable NodeShards shards() {

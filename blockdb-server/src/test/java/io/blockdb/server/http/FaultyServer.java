@@ -1,6 +1,8 @@
 package io.blockdb.server.http;
 
 import io.blockdb.db.Timings;
+import io.blockdb.server.anchors.Anchors;
+import io.blockdb.server.anchors.Witnesses;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
@@ -37,7 +39,7 @@ final class FaultyServer implements AutoCloseable {
     private boolean closed;
 
     /** Starts to listen without waiting for the database to open. */
-    FaultyServer(FaultyDisk disk, Path directory, Map<String, String> settings, List<Route> more) {
+    FaultyServer(FaultyDisk disk, Path directory, Map<String, String> settings, List<Route> more) throws IOException {
         this.disk = disk;
         ServerConfig config = ServerConfig.of(settings);
         Timings timings = new Timings();
@@ -51,6 +53,7 @@ final class FaultyServer implements AutoCloseable {
         MemoryBudget memory = MemoryBudget.ofHeap();
         this.feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
         this.transactions = new OpenTransactions(node, config.limits(), memory);
+        Anchors anchors = new Anchors(config, node, disk.environment(), List.of());
         this.http = new Api(
                         config,
                         node,
@@ -60,12 +63,14 @@ final class FaultyServer implements AutoCloseable {
                         transactions,
                         Ledgers.of(
                                 node,
+                                anchors,
                                 InstantSource.system(),
                                 warnings,
                                 config.database().backupDir(),
                                 new BackupTask(node, config.backup())),
+                        new Witnesses(config.witnessing(), disk.environment()),
                         Traffic.of(config, metrics),
-                        new Monitoring(metrics, warnings, "1.2.3", System.nanoTime()),
+                        new Monitoring(metrics, warnings, anchors, "1.2.3", System.nanoTime()),
                         InstantSource.system())
                 .server(null, more, null)
                 .start();

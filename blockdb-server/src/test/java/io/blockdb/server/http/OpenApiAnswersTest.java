@@ -59,6 +59,7 @@ class OpenApiAnswersTest {
     void everyAnswerIsGivenAndIsAsItIsDescribed() throws Exception {
         damaged();
         withoutKey();
+        new AskingAWitness(asking).everything(directory.resolve("witness"));
         try (TrialServer server = new TrialServer(directory.resolve("db"))) {
             asking.of(server.port(), null);
             writing();
@@ -67,6 +68,7 @@ class OpenApiAnswersTest {
             listing();
             proofs();
             erasing();
+            new AskingAboutRetention(asking).everything();
             verifying(server);
             new AskingInTransactions(asking).everything(server);
             ask("put").body("{\"key\":\"last\",\"value\":\"\"}").expect(201);
@@ -85,6 +87,7 @@ class OpenApiAnswersTest {
         fromPages();
         new AskingInTransactions(asking).whereThereAreNone(directory.resolve("no-transactions"));
         new AskingWithShards(asking).everything(directory.resolve("shards"));
+        new AskingAboutAnchors(asking).everything(directory.resolve("anchored"));
         withAuthentication();
         Set<String> described = new TreeSet<>();
         for (Description.Operation operation : description.operations().values()) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.StateRoot;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,14 +29,30 @@ public final class SystemTables {
     public static final TableName REQUESTS = TableName.of("_requests");
     public static final TableName PRINCIPALS = TableName.of("_principals");
     public static final TableName CREDENTIALS = TableName.of("_credentials");
+    public static final TableName STATE = StateRoot.TABLE;
     public static final TableName TRANSACTIONS = TableName.of("_tx");
     public static final TableName INDEXES = TableName.of("_indexes");
     public static final TableName SHARDS = TableName.of("_shards");
     public static final TableName PARTS = TableName.of("_parts");
+    public static final TableName RETENTION = TableName.of("_retention");
+    public static final TableName HOLDS = TableName.of("_holds");
+    public static final TableName SWEEPS = TableName.of("_sweeps");
 
     /** The tables whose entries change the rules for later entries. */
-    public static final Set<TableName> KNOWN =
-            Set.of(FORMAT, KEYS, TABLES, ERASURES, PRINCIPALS, CREDENTIALS, INDEXES, SHARDS, TRANSACTIONS);
+    public static final Set<TableName> KNOWN = Set.of(
+            FORMAT,
+            KEYS,
+            TABLES,
+            ERASURES,
+            PRINCIPALS,
+            CREDENTIALS,
+            INDEXES,
+            SHARDS,
+            TRANSACTIONS,
+            RETENTION,
+            HOLDS,
+            SWEEPS,
+            STATE);
 
     public static final int REQUEST_ID_LENGTH_MAX = 128;
 

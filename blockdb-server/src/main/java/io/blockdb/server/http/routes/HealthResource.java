@@ -60,7 +60,7 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports, BackupT
     private void health(Context ctx) {
         Survey survey = reports.survey(monitoring.metrics().stats(), SHARD_PATIENCE);
         Stats stats = survey.stats();
-        NodeStatus status = withBackup(withSigning(node.status(), stats));
+        NodeStatus status = withBackup(withAlarm(withSigning(node.status(), stats)));
         boolean serving = status.readable() && stats != null;
         ctx.status(serving ? 200 : 503);
         if (!serving) {
@@ -84,6 +84,7 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports, BackupT
                 json.writeNumberField("lag_ms", backup.lag().toMillis());
                 json.writeEndObject();
             }
+            AnchorResource.health(json, monitoring.anchors().status());
             json.writeArrayFieldStart("warnings");
             for (String warning : monitoring.warnings().active(stats).values()) {
                 json.writeString(warning);
@@ -116,6 +117,12 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports, BackupT
             return backup.hasStopped() ? "stopped" : "failing";
         }
         return backup.isActive() ? "active" : "standby";
+    }
+
+    /** A server is not healthy while an anchor knows another history. */
+    private NodeStatus withAlarm(NodeStatus status) {
+        String alarm = monitoring.anchors().alarm();
+        return alarm.isEmpty() || !status.healthy() ? status : new NodeStatus(status.state(), alarm);
     }
 
     private static String state(NodeStatus status) {

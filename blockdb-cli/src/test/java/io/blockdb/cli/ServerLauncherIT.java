@@ -291,7 +291,8 @@ final class ServerLauncherIT {
     void takesNoSignerFromAFileThatMerelyLiesInTheWorkingDirectory() throws Exception {
         Files.writeString(
                 temp.resolve("blockdb.toml"),
-                "[database]\nsigner = \"command:/bin/false\"\n[anchors]\nwebhook = \"http://127.0.0.1:1/\"\n"
+                "[database]\nsigner = \"command:/bin/false\"\n[backup]\nurl = \"copy\"\n"
+                        + "[anchors]\nwebhook = \"http://127.0.0.1:1/\"\n"
                         + "submission_secret_file = \"secret\"\nwitnesses = [\""
                         + NoteSigner.ofWitness("w", new byte[NoteSigner.SEED_LENGTH])
                                 .key() + " http://127.0.0.1:1/\"]\n");
@@ -300,6 +301,7 @@ final class ServerLauncherIT {
 
         assertEquals(2, found.exit());
         assertTrue(found.err().contains("database.signer is not taken from a file that merely lies"), found.err());
+        assertTrue(found.err().contains("backup.url is not taken from a file"), found.err());
         assertTrue(found.err().contains("anchors.witnesses is not taken from a file"), found.err());
         assertTrue(found.err().contains("anchors.webhook is not taken from a file"), found.err());
         assertEquals(

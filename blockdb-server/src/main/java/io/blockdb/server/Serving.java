@@ -89,7 +89,7 @@ record Serving(
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
         Feed feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
         feed.bindTo(metrics);
-        BackupTask backup = new BackupTask(node, config.backup());
+        BackupTask backup = new BackupTask(node, config);
         backup.bindTo(metrics, warnings);
         metrics.gauge("blockdb_client_memory_bytes", "Memory that is held for clients.", memory::taken);
         metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);

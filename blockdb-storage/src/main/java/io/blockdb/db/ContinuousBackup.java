@@ -6,6 +6,7 @@ import io.blockdb.db.copies.BucketAudit;
 import io.blockdb.db.copies.BucketObjects;
 import io.blockdb.db.copies.BucketRestore;
 import io.blockdb.db.copies.BucketWriter;
+import io.blockdb.db.copies.StampCopy;
 import io.blockdb.proof.CheckpointVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public final class ContinuousBackup {
     private final BucketWriter writer;
+    private final StampCopy stamps;
 
     /**
      * Sends nothing yet.
@@ -36,6 +38,7 @@ public final class ContinuousBackup {
      */
     public ContinuousBackup(Bucket bucket, Duration lock, List<BackupShard> shards, BackupSource.Cuts cuts) {
         this.writer = new BucketWriter(new BucketObjects(bucket, lock), shards, cuts);
+        this.stamps = new StampCopy(bucket, lock);
     }
 
     /**
@@ -50,6 +53,11 @@ public final class ContinuousBackup {
     /** Removes from the bucket the values whose erasures {@link #copy} has copied. */
     public void erase() throws IOException {
         writer.erase();
+    }
+
+    /** Copies the new time stamps of a server's data directory. Call it only after {@link #copy} has succeeded. */
+    public void copyStamps(Bucket dataDirectory) throws IOException {
+        stamps.copyAll(dataDirectory);
     }
 
     /** How many values {@link #erase} has yet to remove. */

@@ -47,7 +47,10 @@ public final class ShardBackups implements BackupSource, BackupShard {
      * @throws BackupRefusedException if the directory holds anything but a backup of these ledgers
      */
     public BackupReport write(Path directory, List<BackupSource> sources, Cuts cuts) throws IOException {
-        return new CutBackup(Backup.outside(root, directory), options, sources).run(cuts);
+        CutBackup backup = new CutBackup(Backup.outside(root, directory), options, sources);
+        BackupReport report = backup.run(cuts);
+        backup.addStamps(root, report);
+        return report;
     }
 
     @Override

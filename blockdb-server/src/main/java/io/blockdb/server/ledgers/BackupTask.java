@@ -2,6 +2,7 @@ package io.blockdb.server.ledgers;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.server.config.ServerConfig;
@@ -11,6 +12,7 @@ import io.blockdb.server.node.Node;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -32,11 +34,15 @@ public final class BackupTask implements AutoCloseable {
     /** Between two rounds while somebody waits for an erasure, or a cut needs a later one. */
     private static final long HURRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+    /** A server keeps one time stamp an hour, so it is enough to look for new ones this often. */
+    private static final long STAMPS_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     /** How long the last upload may hold up a server that stops. */
     private static final long CLOSE_MILLIS = 3000;
 
     private final Node node;
     private final ServerConfig.Backup settings;
+    private final Bucket dataDirectory;
     private final @Nullable Thread thread;
 
     private volatile boolean leads;
@@ -62,11 +68,14 @@ public final class BackupTask implements AutoCloseable {
     private long eraseAtNanos = System.nanoTime();
 
     private String eraseProblem = "";
+    private long stampsAtNanos = System.nanoTime();
 
     /** Begins to work, if the settings name a bucket. */
-    public BackupTask(Node node, ServerConfig.Backup settings) {
+    public BackupTask(Node node, ServerConfig config) {
         this.node = node;
-        this.settings = settings;
+        this.settings = config.backup();
+        this.dataDirectory =
+                Buckets.open(config.database().dataDir().toAbsolutePath().toString(), Map.of());
         BackupFeed feed = BackupFeed.of(node);
         Bucket bucket = settings.bucket();
         if (bucket == null) {
@@ -207,6 +216,10 @@ public final class BackupTask implements AutoCloseable {
         completeNanos = begin;
         if (begin - eraseAtNanos >= 0) {
             erase(backup);
+        }
+        if (closing || begin - stampsAtNanos >= 0) {
+            stampsAtNanos = begin + STAMPS_NANOS;
+            backup.copyStamps(dataDirectory);
         }
         return true;
     }

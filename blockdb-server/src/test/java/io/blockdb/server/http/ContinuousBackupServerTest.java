@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.anchors.AnchorFiles;
+import io.blockdb.base.LedgerId;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BlockDb;
@@ -106,12 +108,19 @@ class ContinuousBackupServerTest {
     @Test
     void aServerUploadsWhenItStopsAndAnotherOneStopsLoudly() throws Exception {
         long height;
+        Path stamp;
         try (RunningServer server = new RunningServer(root.resolve("data"), settings("5m"))) {
             await("the first upload ends", () -> Files.exists(directory().resolve("points")));
             post(server, "put", "{'key':'last','value':'word'}");
             height = Long.parseLong(server.get("/health").field("blockchain_height"));
+            LedgerId ledger =
+                    LedgerId.parse(server.get("/api/v1/ledger/checkpoint").field("ledger_id"));
+            stamp = AnchorFiles.of(root.resolve("data"), ledger).directory().resolve("stamps/0000000000000001");
+            Files.createDirectories(stamp.getParent());
+            Files.writeString(stamp, "a stamp");
         }
         assertEquals(height + 1, verify().ledgers().get(0).checkpointSize());
+        assertTrue(Files.exists(directory().resolve(root.resolve("data").relativize(stamp))));
 
         try (RunningServer other = new RunningServer(root.resolve("other"), settings("20ms"))) {
             await("the backup stops", () -> is(other, "stopped"));

@@ -67,7 +67,7 @@ final class FaultyServer implements AutoCloseable {
                                 InstantSource.system(),
                                 warnings,
                                 config.database().backupDir(),
-                                new BackupTask(node, config.backup())),
+                                new BackupTask(node, config)),
                         new Witnesses(config.witnessing(), disk.environment()),
                         Traffic.of(config, metrics),
                         new Monitoring(metrics, warnings, anchors, "1.2.3", System.nanoTime()),

@@ -146,12 +146,7 @@ public final class TrialServer implements AutoCloseable {
         transactions = new OpenTransactions(failing, config.limits(), memory);
         Witnesses witnesses = new Witnesses(config.witnessing(), Environment.system());
         Ledgers ledgers = Ledgers.of(
-                failing,
-                anchors,
-                clock,
-                warnings,
-                config.database().backupDir(),
-                new BackupTask(failing, config.backup()));
+                failing, anchors, clock, warnings, config.database().backupDir(), new BackupTask(failing, config));
         Traffic traffic = Traffic.of(config, metrics);
         grpc = new GrpcServer(
                 config,

@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies an open database, which others may write to meanwhile, into another directory: the ledger, the index, the
- * newest checkpoint, and on request the private keys. The writer may be another process. The copy ends with a whole
+ * newest checkpoint, the time stamps, and on request the private keys. The writer may be another process. The copy ends with a whole
  * block; later blocks are not part of it.
  *
  * <ol>
@@ -181,6 +181,7 @@ public final class Backup {
             LedgerPoint through =
                     copyLedger(target, ledgerId, before == null ? Ledger.GENESIS : before.head(), wanted, files);
             files.addAll(copyIndex(target, index));
+            StampCopy.between(options.environment(), source.root(), target.root(), ledgerId, through.blocks());
             boolean keys = copyKeys(target) || (before != null && before.keys());
             long covered = writeCheckpoint(target, noted, through);
             if (options.readOnly() && covered < through.blocks() && notSigned.isEmpty()) {

@@ -111,6 +111,8 @@ public final class BackupRestore {
         } catch (CorruptionException | DivergedException e) {
             throw new BackupRefusedException(from.root() + " cannot be proved: " + e.getMessage(), e);
         }
+        // The stamps of all shards lie at the top of a data directory.
+        StampCopy.between(options.environment(), from.root(), place.temporary(), report.ledgerId(), report.blocks());
         opener.openAndClose(temporary, options.withCheckpointAtClose(false));
         return report;
     }

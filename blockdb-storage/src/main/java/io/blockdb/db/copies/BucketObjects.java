@@ -45,6 +45,10 @@ public final class BucketObjects {
         this.lock = lock;
     }
 
+    Bucket bucket() {
+        return bucket;
+    }
+
     String url() {
         return bucket.url();
     }

@@ -3,6 +3,7 @@ package io.blockdb.db.copies;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TimeText;
+import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.BucketReport;
 import io.blockdb.db.OpenPart;
@@ -17,6 +18,7 @@ import io.blockdb.proof.ShardLayout;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,6 +79,10 @@ public final class BucketRestore {
         }
         for (int shard = 0; shard < ledgers.size(); shard++) {
             check(opener.openAndClose(place(temporary, shard), options), shard, report.ledgers());
+        }
+        StampCopy stamps = new StampCopy(Buckets.directory(options.environment(), temporary), Duration.ZERO);
+        for (RestoreReport ledger : report.ledgers()) {
+            stamps.copy(objects.bucket(), ledger.ledgerId(), ledger.blocks());
         }
         if (report.blocksLeftOut() > 0) {
             DataDirectory.markAsPast(fileSystem, temporary);

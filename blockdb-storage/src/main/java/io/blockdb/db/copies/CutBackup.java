@@ -71,6 +71,19 @@ public final class CutBackup {
         }
     }
 
+    /** Adds the time stamps that a member has to the backup that {@link #run} has written. */
+    public void addStamps(Path dataDirectory, BackupReport written) throws IOException {
+        for (int shard = 0; shard < sources.size(); shard++) {
+            BackupReport one = written.shards().get(shard);
+            StampCopy.between(
+                    options.environment(),
+                    dataDirectory,
+                    target.resolve(ShardCopy.name(shard)),
+                    one.ledgerId(),
+                    one.blocks());
+        }
+    }
+
     private void checkTarget() throws IOException {
         if (!fileSystem.exists(target)) {
             return;

@@ -29,6 +29,10 @@ final class RestoreTarget {
             throw new BackupRefusedException(
                     target + " exists and is not empty; restore the backup into a new directory");
         }
+        return temporary();
+    }
+
+    Path temporary() {
         return target.resolveSibling(target.getFileName() + ENDING);
     }
 
@@ -55,7 +59,7 @@ final class RestoreTarget {
         BackupFormat.write(fileSystem, temporary, BackupFormat.PART_NAME, content);
         Set<String> wanted = new HashSet<>();
         content.files().forEach(file -> wanted.add(file.name()));
-        for (String directory : List.of("ledger", "index", "keys", "tree", "shards")) {
+        for (String directory : List.of("ledger", "index", "keys", "tree", "shards", "anchors")) {
             deleteBelow(temporary.resolve(directory), directory, wanted);
         }
     }

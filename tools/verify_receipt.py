@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks receipts of BlockDB, and the growth from one checkpoint to another, with only the public keys.
+"""Checks receipts of BlockDB, proofs of state, and the growth of a ledger, with only the public keys.
 
 It was written from the specification, docs/LEDGER.md, and shares no code with the server. It needs only the standard
 library of Python 3.8 or newer, and is short enough for an auditor to read before using it. The Python client has this
@@ -9,6 +9,9 @@ same file as its verifier.
       [--witnesses POLICY] [--stamp-ca ROOTS.pem]
   verify_receipt.py consistency OLD.note PROOF.json [--checkpoint NEW.note] --key VKEY[,VKEY...] [--key ...]
       [--threshold K]
+  verify_receipt.py state PAGES.jsonl --key VKEY[,VKEY...] [--key ...] [--threshold K] [--table TABLE]
+      [--get KEY | --history KEY | --prefix P | --from A --to B] [--key-encoding base64|hex]
+      [--at HEIGHT] [--at-least HEIGHT]
 
 RECEIPT.json may also be the bundle of a transaction. The keys may belong to several ledgers; the threshold holds for
 each. Each --key is one signer: its keys, including retired ones, separated by commas or line feeds, or a file with
@@ -22,6 +25,10 @@ is optional. Exit status: 0 valid, 1 not valid, 2 wrong usage, 3 a file cannot b
 A receipt proves that the history which the signers vouch for contains this entry at this position. It does not prove
 that there is no newer revision, that another key is absent, that a list is complete, that a write-once key was written
 only once, or that the entry has not expired or been erased since. The time is only that of the writer's clock.
+
+A proof of state shows the newest revision, absence, a whole history or a whole list. PAGES.jsonl comes from --proof of
+get, history or scan. The options ask your own question; without any, it is all keys. A valid proof of absence also has
+the exit status 0. With shards, a list needs a key of each, and its HEIGHT has one number for each, such as 12.40.7.
 """
 
 from __future__ import annotations
@@ -40,7 +47,8 @@ import re
 import subprocess
 import sys
 import tempfile
-from typing import Any, Callable, Iterator, NoReturn, Tuple, TypeVar
+import time
+from typing import Any, Callable, Iterator, NoReturn, Sequence, Tuple, TypeVar
 
 NUMBER_MAX = 2**53 - 1
 EMPTY_ROOT = hashlib.sha256(b"").digest()
@@ -416,8 +424,8 @@ def verify_stamp(checkpoint: Checkpoint, roots: str) -> int:
             file.write(responses[0])
         # -token_out leaves out the status, whose text is not signed.
         shown = openssl_ts("-reply", "-in", path, "-token_out", "-text")
-        time = re.search(r"^Time stamp: (\w{3}) +(\d+) (\d+):(\d+):(\d+)\S* (\d{4}) GMT$", shown, re.MULTILINE)
-        month, day, hour, minute, second, year = present(time, "the time stamp has no time").groups()
+        stamp = re.search(r"^Time stamp: (\w{3}) +(\d+) (\d+):(\d+):(\d+)\S* (\d{4}) GMT$", shown, re.MULTILINE)
+        month, day, hour, minute, second, year = present(stamp, "the time stamp has no time").groups()
         number_of_month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month) // 3 + 1
         seconds = calendar.timegm((int(year), number_of_month, int(day), int(hour), int(minute), int(second)))
         digest = hashlib.sha256(checkpoint.text.encode()).hexdigest()
@@ -626,6 +634,22 @@ def hashes(fields: dict[str, Any], name: str) -> list[bytes]:
     return path
 
 
+def optional_base64(fields: dict[str, Any], name: str) -> bytes | None:
+    return None if fields[name] is None else canonical_base64(fields[name], name)
+
+
+def check_value(entry: Entry, value: bytes | None, salt: bytes | None) -> None:
+    require((value is None) == (salt is None), "value and salt must both be present or both be absent")
+    if value is not None and salt is not None:
+        require(entry.kind == 1, "a deletion has no value")
+        require(
+            len(salt) == entry.salt_length
+            and len(value) == entry.value_length
+            and hashlib.sha256(salt + value).digest() == entry.value_digest,
+            "the value is not the one that was written",
+        )
+
+
 def verify_receipt(
     text: str, signers: Signers, separate_value: bytes | None = None
 ) -> tuple[Entry, Header, bytes | None, Checkpoint]:
@@ -639,8 +663,7 @@ def verify_receipt(
         )
         require(isinstance(fields["table"], str), "the table is not a string")
         key = canonical_base64(fields["key"], "key")
-        value = None if fields["value"] is None else canonical_base64(fields["value"], "value")
-        salt = None if fields["salt"] is None else canonical_base64(fields["salt"], "salt")
+        value, salt = optional_base64(fields, "value"), optional_base64(fields, "salt")
         sequence, height, index = (number(fields, name) for name in ("sequence", "height", "entry_index"))
         entry_raw, header_raw = (canonical_base64(fields[name], name) for name in ("entry", "header"))
         entry_path, block_path = hashes(fields, "entry_path"), hashes(fields, "block_path")
@@ -664,21 +687,14 @@ def verify_receipt(
     require(header.height > 0 or entry.table.startswith("_"), "block 0 holds an entry of a user's table")
     require(entry.table == fields["table"] and entry.key == key, "table or key differ from those of the entry")
     # 4. The value.
-    require((value is None) == (salt is None), "value and salt must both be present or both be absent")
+    check_value(entry, value, salt)
     if separate_value is not None:
         require(entry.kind == 1, "a deletion has no value")
         require(value is None or value == separate_value, "the given value is not the one in the receipt")
         if value is None and entry.salt_length > 0:
             raise Unreadable("--value cannot be compared: the value has a salt that the receipt withholds")
-        value, salt = separate_value, salt or b""
-    if value is not None and salt is not None:
-        require(entry.kind == 1, "a deletion has no value")
-        require(
-            len(salt) == entry.salt_length
-            and len(value) == entry.value_length
-            and hashlib.sha256(salt + value).digest() == entry.value_digest,
-            "the value is not the one that was written",
-        )
+        value = separate_value
+        check_value(entry, value, salt or b"")
     # 5. and 6. The paths.
     require(
         inclusion_holds(leaf_hash(entry_raw), index, header.entry_count, entry_path, header.entries_root),
@@ -734,7 +750,7 @@ class Part:
                 "fields of a part are missing, unknown or out of order",
             )
             raw = [canonical_base64(entry, "an entry") for entry in fields["entries"]]
-            previous = None if fields["previous"] is None else canonical_base64(fields["previous"], "previous")
+            previous = optional_base64(fields, "previous")
         receipt = fields["outcome"]
         signers = keyring.of(receipt.get("checkpoint"))
         self.outcome, self.header, value, self.checkpoint = verify_receipt(json.dumps(receipt), signers)
@@ -785,6 +801,249 @@ def verify_bundle(text: str, keyring: Keyring) -> list[Part]:
         "the first outcome is not the commit of exactly these parts and entries",
     )
     return parts
+
+
+# ---- Proofs of state (LEDGER.md, section Proofs of state)
+
+TOP = b"\xff" * 249
+ESCAPED_MAX, FORKS_MAX, SLOTS = 200, 53, 1024
+DECIMAL = "(0|[1-9][0-9]{0,15})"
+STATE_ROOT = re.compile(
+    rf'\{{"version":1,"blocks":{DECIMAL},"entries":{DECIMAL},"shard":{DECIMAL},"shards":{DECIMAL},'
+    r'"root":"([0-9a-f]{64})"\}'
+)
+
+
+def shard_of(table: str, key: bytes, shards: int) -> int:
+    return int.from_bytes(hashlib.sha256(table.encode() + b"\0" + key).digest()[:2], "big") % SLOTS % shards
+
+
+def escape(key: bytes) -> bytes:
+    return key.replace(b"\0", b"\0\xff")
+
+
+def label_of(key: bytes) -> bytes:
+    ended = escape(key) + b"\0\0"
+    return ended if len(ended) <= ESCAPED_MAX else ended[:ESCAPED_MAX] + hashlib.sha256(b"\x05" + key).digest()
+
+
+def leading_label(text: bytes) -> bytes:
+    """The whole label that a text begins with. It is empty if there is none."""
+    pair = text.find(b"\0\0", 0, ESCAPED_MAX)
+    if pair >= 0:
+        return text[: pair + 2]
+    return text[: ESCAPED_MAX + 32] if len(text) >= ESCAPED_MAX + 32 else b""
+
+
+def is_label_and(text: bytes, more: int) -> bool:
+    """Whether a text is a whole label and so many more bytes."""
+    return 0 < len(leading_label(text)) == len(text) - more
+
+
+class Question:
+    """What the checker wants to know. The kind is key, history, prefix or range, and only a range has an end.
+
+    at and at_least are numbers of blocks: none, or one for each shard. For one key, that of its shard is enough.
+    """
+
+    def __init__(
+        self,
+        table: str,
+        kind: str,
+        key: bytes,
+        end: bytes | None = None,
+        at: Sequence[int] = (),
+        at_least: Sequence[int] = (),
+    ) -> None:
+        self.table, self.kind, self.key, self.end, self.at, self.at_least = table, kind, key, end, at, at_least
+        self.of_one_key = kind in ("key", "history")
+        require(all(0 <= blocks <= NUMBER_MAX for blocks in (*at, *at_least)), "a height is out of range")
+        if self.of_one_key:
+            require(1 <= len(key) <= 64000, f"a key has 1 to 64000 bytes, this one has {len(key)}")
+        else:
+            require(
+                max(len(escape(key)), len(escape(end or b""))) <= ESCAPED_MAX,
+                f"a prefix or bound has at most {ESCAPED_MAX} bytes, where a zero byte counts twice",
+            )
+        self.low = label_of(key) if self.of_one_key else escape(key)
+        self.high = self.low + TOP if kind != "range" else TOP if end is None else escape(end)
+
+    def blocks(self, numbers: Sequence[int], shard: int, shards: int, default: int) -> int:
+        if self.of_one_key and len(numbers) == 1:
+            return numbers[0]
+        require(len(numbers) in (0, shards), f"there are {shards} shards, and the question has {len(numbers)} heights")
+        return numbers[shard] if numbers else default
+
+
+class Search:
+    """Repeats the search in the runs of one page. It alone decides which subtrees must be opened."""
+
+    def __init__(self, low: bytes, high: bytes, at: int, history: bool) -> None:
+        self.low, self.high, self.at, self.history = low, high, at.to_bytes(8, "big"), history
+        self.settled: set[bytes] = set()
+        self.found: dict[bytes, bytes] = {}  # the entry_hash at each position
+
+    def run(self, transcript: bytes) -> bytes:
+        self.input = io.BytesIO(transcript)
+        result = self.subtree(b"", TOP, 0)
+        require(not self.input.read(1), "a run has more bytes than the search for this question needs")
+        return result
+
+    def take(self, length: int) -> bytes:
+        taken = self.input.read(length)
+        require(len(taken) == length, "a run has fewer bytes than the search for this question needs")
+        return taken
+
+    def needs(self, begin: bytes, end: bytes) -> bool:
+        begin, end = max(begin, self.low), min(end, self.high)
+        label = leading_label(begin)
+        if label and end <= label + TOP and (label in self.settled or begin >= label + self.at):
+            return False
+        return begin < end
+
+    def subtree(self, begin: bytes, end: bytes, forks: int) -> bytes:
+        if not self.needs(begin, end):
+            return self.take(32)
+        tag, length = self.take(2)
+        require(tag in (2, 3), "a run hides a subtree that this question needs")
+        text = self.take(length)
+        if tag == 3:
+            require(begin < text < end and forks < FORKS_MAX, "a separator is out of place")
+            right = self.subtree(text, end, forks + 1)
+            left = self.subtree(begin, text, forks + 1)
+            return hashlib.sha256(b"\x03" + left + right + text).digest()
+        require(begin <= text < end and is_label_and(text, 16), "a record is out of place")
+        entry_hash, label, height = self.take(32), text[:-16], text[-16:-8]
+        if self.low <= text < self.high and height < self.at and label not in self.settled:
+            require(text not in self.found, "the signed root is false: it has one entry twice")
+            self.found[text] = entry_hash
+            if not self.history:
+                self.settled.add(label)
+        return hashlib.sha256(b"\x02" + entry_hash + text).digest()
+
+
+class Revision:
+    """An entry that the search has found: step 6."""
+
+    def __init__(self, fields: Any, position: bytes, entry_hash: bytes, table: str) -> None:
+        with reading():
+            require(
+                isinstance(fields, dict) and list(fields) == ["entry", "value", "salt"],
+                "fields of an entry are missing, unknown or out of order",
+            )
+            raw = canonical_base64(fields["entry"], "an entry")
+            self.value, salt = optional_base64(fields, "value"), optional_base64(fields, "salt")
+        self.entry, self.position = Entry(raw), position
+        self.height, self.sequence = int.from_bytes(position[-16:-8], "big"), int.from_bytes(position[-8:], "big")
+        require(
+            leaf_hash(raw) == entry_hash
+            and self.entry.table == table
+            and label_of(self.entry.key) == position[:-16]
+            and self.sequence <= NUMBER_MAX,
+            f"an entry is not the one that the root has at sequence {self.sequence}",
+        )
+        check_value(self.entry, self.value, salt)
+
+    def exists_at(self, micros: int) -> bool:
+        return self.entry.kind == 1 and not 0 < self.entry.expires_at <= micros
+
+
+class StatePage:
+    """A page that has the right form. check proves the rest."""
+
+    @reading()
+    def __init__(self, text: str) -> None:
+        self.text, fields = text, parse_json(text)
+        require(
+            list(fields) == ["state", "receipt", "next", "runs", "entries"]
+            and isinstance(fields["receipt"], dict)
+            and isinstance(fields["runs"], list)
+            and isinstance(fields["entries"], list),
+            "it is no proof of state: fields are missing, unknown or out of order",
+        )
+        require(number(fields, "state") == 1, "the proof's version is unknown: this verifier may be too old")
+        self.receipt, self.shown, self.next = fields["receipt"], fields["entries"], optional_base64(fields, "next")
+        self.runs = [canonical_base64(run, "a run") for run in fields["runs"]]
+        self.checkpoint = Checkpoint(self.receipt.get("checkpoint"))
+
+    def check(self, question: Question, keyring: Keyring, previous: StatePage | None) -> None:
+        # 1. The root.
+        entry, _, value, _ = verify_receipt(json.dumps(self.receipt), keyring.of(self.checkpoint.note))
+        is_root = (entry.table, entry.key) == ("_state", question.table.encode())
+        stated = STATE_ROOT.fullmatch(value.decode("latin-1")) if is_root and value else None
+        *numbers, root = present(stated, f"the receipt does not show a root of table '{question.table}'").groups()
+        require(max(map(int, numbers)) <= NUMBER_MAX, "a number of the root is out of range")
+        self.root_blocks, _entries, self.shard, self.shards = map(int, numbers)
+        # 2. and 3. Its confirmation, and the shard.
+        line = re.fullmatch(f"state {self.receipt['sequence']} {DECIMAL}\n", self.checkpoint.text.split("\n", 3)[3])
+        confirmed = int(present(line, "the checkpoint does not confirm this root")[1])
+        require(self.root_blocks <= confirmed <= self.checkpoint.tree_size, "the confirmed blocks are out of range")
+        require(self.shard < self.shards, "the root names a shard that does not exist")
+        require(
+            not question.of_one_key or shard_of(question.table, question.key, self.shards) == self.shard,
+            f"the proof comes from shard {self.shard}, and the key belongs to another",
+        )
+        self.at: int = previous.at if previous else question.blocks(question.at, self.shard, self.shards, confirmed)
+        least = question.blocks(question.at_least, self.shard, self.shards, 0)
+        require(
+            least <= self.at <= confirmed,
+            f"the proof is too old: it shows the state after {min(self.at, confirmed)} blocks, "
+            f"and the question needs {max(self.at, least)}",
+        )
+        # 4. The range of this page.
+        history = question.kind == "history"
+        low = present(previous.next, "a page follows the last one of its ledger") if previous else question.low
+        require(
+            self.next is None or (low < self.next < question.high and is_label_and(self.next, 16 if history else 0)),
+            "no page of this question can end at its 'next'",
+        )
+        # 5. and 6. The search, and what it finds.
+        search = Search(low, self.next or question.high, self.at, history)
+        require(
+            hashlib.sha256(b"\x04" + b"".join(map(search.run, self.runs))).hexdigest() == root,
+            "the runs do not lead to the signed root: the proof answers another question, or was changed",
+        )
+        require(
+            len(search.found) == len(self.shown),
+            f"the search finds {len(search.found)} entries, and the proof has {len(self.shown)}",
+        )
+        self.revisions = [
+            Revision(fields, position, search.found[position], question.table)
+            for fields, position in zip(self.shown, sorted(search.found))
+        ]
+
+
+class StateAnswer:
+    """Checks the pages of one answer. Nothing is proved to be complete before finish has returned."""
+
+    def __init__(self, question: Question, keyring: Keyring) -> None:
+        self.question, self.keyring = question, keyring
+        self.last: dict[str, StatePage] = {}  # by origin
+
+    def add(self, page: StatePage) -> list[Revision]:
+        """Checks the next page of a ledger. Its revisions include deletes and expired ones."""
+        origin = page.checkpoint.origin
+        page.check(self.question, self.keyring, self.last.get(origin))
+        for other_origin, other in self.last.items():
+            require(
+                other.shards == page.shards and (other.shard == page.shard) == (other_origin == origin),
+                f"{origin} answers as shard {page.shard} of {page.shards}, "
+                f"after {other_origin} as shard {other.shard} of {other.shards}",
+            )
+        self.last[origin] = page
+        return page.revisions
+
+    def finish(self) -> list[StatePage]:
+        """Checks that no page and no shard is missing. Returns the last page of each shard."""
+        ends = sorted(self.last.values(), key=lambda page: page.shard)
+        require(ends, "there is no page")
+        for end in ends:
+            require(end.next is None, f"the last pages of {end.checkpoint.origin} are missing")
+        require(
+            self.question.of_one_key or len(ends) == ends[0].shards,
+            f"the list has pages of {len(ends)} of {ends[0].shards} shards",
+        )
+        return ends
 
 
 # ---- Files as mail, editors and shells save them (docs/verify-proofs.md). Everything is checked after these repairs.
@@ -844,6 +1103,20 @@ def with_table_of_entry(text: str) -> str:
             if re.sub(r"[^!-~]|\?", "", name) == re.sub(r"[^!-~]|\?", "", table[1]):
                 return text[: table.start(1)] + name + text[table.end(1) :]
     return text
+
+
+def saved_pages(text: str) -> Iterator[StatePage]:
+    """A page ends where its object does, so it may be wrapped or indented."""
+    text, begin = saved_json(text), 0
+    while begin == 0 or begin < len(text):
+        try:
+            end = json.JSONDecoder().raw_decode(text, begin)[1]
+        except (ValueError, RecursionError) as error:
+            raise Unreadable(f"not JSON: {error}") from None
+        yield StatePage(text[begin:end])
+        begin = end
+        while text[begin : begin + 1].isspace():
+            begin += 1
 
 
 def keys_in(text: str) -> list[str]:
@@ -931,6 +1204,60 @@ def print_bundle(parts: list[Part], policy: Policy | None, roots: str | None) ->
             print(line)
 
 
+def blocks_after(heights: str) -> list[int]:
+    if not re.fullmatch(r"[0-9]{1,15}(\.[0-9]{1,15}){0,63}", heights):
+        raise argparse.ArgumentTypeError(f"'{printable(heights)}' is not the height of a block")
+    return [int(height) + 1 for height in heights.split(".")]
+
+
+def question_in(arguments: argparse.Namespace) -> Question:
+    def raw(text: str) -> bytes:
+        if arguments.key_encoding == "hex":
+            require(re.fullmatch("([0-9a-fA-F]{2})*", text), f"'{text}' is not hex")
+            return bytes.fromhex(text)
+        return canonical_base64(text, f"'{text}'") if arguments.key_encoding == "base64" else os.fsencode(text)
+
+    named = {"key": arguments.get, "history": arguments.history, "prefix": arguments.prefix}
+    asked = [(kind, raw(key)) for kind, key in named.items() if key is not None]
+    if arguments.start is not None or arguments.to is not None:
+        asked.append(("range", raw(arguments.start or "")))
+    require(len(asked) <= 1, "ask one question: --get, --history, --prefix, or --from and --to")
+    kind, key = asked[0] if asked else ("prefix", b"")
+    end = None if arguments.to is None else raw(arguments.to)
+    table = os.fsencode(arguments.table).decode(errors="replace")
+    return Question(table, kind, key, end, arguments.at, arguments.at_least)
+
+
+def show_answer(question: Question, count: int) -> str:
+    key, plural = show(question.key), "" if count == 1 else "s"
+    if question.kind == "key":
+        return f"this is the newest revision of key {key}" if count else f"key {key} is absent"
+    if question.kind == "history":
+        return f"key {key} has exactly {count} revision{plural}"
+    listed = f"there {'is' if count == 1 else 'are'} exactly {count} key{plural}"
+    if question.kind == "prefix":
+        return f"{listed} with the prefix {key}" if question.key else listed
+    return f"{listed} from {key}" + ("" if question.end is None else f" to before {show(question.end)}")
+
+
+def print_state(pages: Iterator[StatePage], question: Question, keyring: Keyring) -> None:
+    answer, now = StateAnswer(question, keyring), time.time_ns() // 1000
+    lines = [
+        f"  block {each.height}, entry {each.sequence}: {show_entry(each.entry)}"
+        + (f", value {show_value(each.value)}" if each.entry.kind == 1 else "")
+        for page in pages
+        for each in answer.add(page)
+        if question.kind == "history" or each.exists_at(now)
+    ]
+    ends = answer.finish()
+    print(f"the proof is valid: in table '{printable(question.table)}', {show_answer(question, len(lines))}")
+    for line in lines:
+        print(line)
+    for end in ends:
+        print(f"  ledger:     {end.checkpoint.origin}, after block {end.at - 1}")
+    print("  not proved: what later blocks have, and that the signers' root is true. Expiry is by this machine's clock")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     commands = parser.add_subparsers(dest="command", required=True)
@@ -943,7 +1270,18 @@ def main() -> int:
     consistency.add_argument("old")
     consistency.add_argument("proof")
     consistency.add_argument("--checkpoint", help="the newer checkpoint, if the proof does not contain it")
-    for command in (receipt, consistency):
+    state = commands.add_parser("state", help="check that an answer is the newest, absent or complete")
+    state.add_argument("pages")
+    state.add_argument("--table", default="default")
+    state.add_argument("--get", metavar="KEY", help="ask for the newest revision of this key")
+    state.add_argument("--history", metavar="KEY", help="ask for all revisions of this key")
+    state.add_argument("--prefix", help="ask for all keys with this prefix")
+    state.add_argument("--from", dest="start", metavar="KEY", help="ask for all keys from this one on")
+    state.add_argument("--to", metavar="KEY", help="ask for all keys before this one")
+    state.add_argument("--key-encoding", choices=["text", "base64", "hex"], help="of the keys in the question")
+    for name, text in (("--at", "ask for the state after this block"), ("--at-least", "refuse an older state")):
+        state.add_argument(name, type=blocks_after, default=[], metavar="HEIGHT", help=text)
+    for command in (receipt, consistency, state):
         command.add_argument(
             "--key",
             action="append",
@@ -966,6 +1304,13 @@ def main() -> int:
             policy = None if demanded is None else Policy(read_text(demanded))
         except Refused as refused:
             parser.error(f"--witnesses: {printable(refused)}")
+        if arguments.command == "state":
+            try:
+                question = question_in(arguments)
+            except Refused as refused:
+                parser.error(printable(refused))
+            print_state(saved_pages(read_text(arguments.pages)), question, keyring)
+            return 0
         text = (
             saved_json(read_text(arguments.receipt))
             if arguments.command == "receipt"

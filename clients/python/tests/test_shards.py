@@ -11,7 +11,7 @@ import pytest
 
 import blockdb
 from blockdb import Client, Put
-from support import Forger, Proxy, Server, b64, found
+from support import Forger, Proxy, Server, b64, found, problem
 
 Cluster = tuple[Server, Server]
 
@@ -129,6 +129,53 @@ def test_the_signer_of_one_shard_cannot_prove_a_key_of_another(cluster: Cluster,
         lied_to.get(key, table="t")
     with pytest.raises(blockdb.UnprovedError, match="another database"):
         db.get(key, table="t")
+
+
+def test_proved_reads(cluster: Cluster, proxy: Proxy, name: str) -> None:
+    first, second = key_in(0, name), key_in(1, name)
+    keys = cluster[0].keys()
+    with Client(proxy.url, keys=keys, proved=True) as db:
+        db.create_table(name, policy="versioned", proved=True)
+        assert list(db.scan(table=name)) == []
+        assert db.get(second, table=name) is None
+        old = proxy.pass_on(proxy.seen("/state/")[-1])
+        proxy.rules["/state/"] = lambda asked: old
+        assert db.get(second, table=name) is None
+
+        # The commit names only shard 0, and a later transaction does not touch shard 1.
+        db.batch(Put(key, "1", table=name) for key in (first, second))
+        db.transact(lambda tx: tx.put(first, "2", table=name))
+        with pytest.raises(blockdb.UnprovedError, match="too old"):
+            db.get(second, table=name)
+        proxy.rules.clear()
+
+        with db.transaction() as tx:
+            for number in range(20):
+                tx.put(f"n{number:02}", "3", table=name)
+        entries = list(db.scan(table=name, page_size=4))
+        assert [entry.key for entry in entries] == sorted([first, second] + [b"n%02d" % n for n in range(20)])
+        heights = [found(db.get(key, table=name)).height or 0 for key in (first, second)]
+        assert {entry.key: entry.text for entry in db.scan(table=name, at=heights)} == {first: "2", second: "1"}
+        assert [entry.text for entry in db.history(first, table=name)] == ["1", "2"]
+        with pytest.raises(ValueError, match="one height for each"):
+            list(db.scan(table=name, at=heights[0]))
+
+        ledgers = [checkpoint.origin[-32:] for checkpoint in db.checkpoints()]
+        proxy.misdirect("/state/", ledgers[1], ledgers[0])  # shard 1 is missing
+        with pytest.raises(blockdb.UnprovedError, match="belongs to ledger"):
+            next(db.scan(table=name))
+        proxy.rules = {"_shards": lambda asked: problem(404, "NotFound")}  # and the server denies that it exists
+        denied = Client(proxy.url, keys=[key for key in keys.split() if ledgers[0] in key], proved=True)
+        with denied:
+            with pytest.raises(blockdb.UnprovedError, match="there are 2 shards"):
+                next(denied.scan(table=name))
+            with pytest.raises(blockdb.UnprovedError, match="shard 0 of 2"):
+                denied.get(first, table=name)
+
+        proxy.rules.clear()
+        members = [keys_of(cluster, member) for member in "ab"]
+        with Client(proxy.url, keys=members, threshold=2, proved=True) as majority:
+            assert len(list(majority.scan(table=name))) == 22
 
 
 def test_thresholds_and_a_rotated_key(cluster: Cluster, db: Client, proxy: Proxy, name: str) -> None:

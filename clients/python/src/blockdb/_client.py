@@ -2,7 +2,8 @@
 
 import os
 import ssl
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 from typing import TypeVar
 
@@ -24,12 +25,13 @@ from ._model import (
     to_bytes,
 )
 from ._proofs import Keys, read_signers
+from ._state import ProvedReads, unprovable
 from ._transaction import Transaction, transact
 from ._transport import Transport
 from ._trust import Trust
 from ._verifier import Checkpoint
 from ._watch import Watch
-from ._wire import Fields, Request, about_key, encoded
+from ._wire import Fields, Request, about_key, encoded, escaped
 from ._writer import Writer
 from .errors import NotFoundError
 
@@ -42,12 +44,16 @@ class Client:
     With `keys`, every read checks the receipt of each entry that it returns, unless you pass `verify=False`. Without
     them nothing is verified, and a read with `verify=True` raises a ValueError.
 
+    With `proved=True`, `get`, `history` and `scan` also prove that nothing is missing. They need a proved table, and
+    their answers have the client's own writes. A read that cannot be proved raises, unless you pass `verify=False`.
+
     Args:
         urls: The addresses, such as `http://localhost:8080`. When one fails, the client turns to the next.
         keys: The ledger's public keys, from its owner: the text that `blockdb-cli key` prints, or the `Path` of a
             file with it. Each paragraph is one signer. In a list of texts or paths, each item is one signer.
         threshold: How many signers must have signed a checkpoint.
         checkpoint_file: Keeps the newest trusted checkpoint across restarts. Otherwise it is kept in memory.
+        proved: Demands a proof of state for every read.
         token: An API token, or a function that returns the current one before each attempt.
         auth: The name and the password of a principal.
         tls: The trusted authorities and the client's own certificate. The default trusts those of the system.
@@ -63,6 +69,7 @@ class Client:
         keys: Keys | None = None,
         threshold: int = 1,
         checkpoint_file: str | os.PathLike[str] | None = None,
+        proved: bool = False,
         token: str | Callable[[], str] | None = None,
         auth: tuple[str, str] | None = None,
         tls: ssl.SSLContext | None = None,
@@ -75,8 +82,8 @@ class Client:
             raise ValueError("a client needs the address of a server, such as http://localhost:8080")
         if timeout <= 0 or connect_timeout <= 0 or retry_for < 0:
             raise ValueError("timeout and connect_timeout must be positive, and retry_for must not be negative")
-        if keys is None and (threshold != 1 or checkpoint_file is not None):
-            raise ValueError("threshold and checkpoint_file need the ledger's public keys: pass keys=")
+        if keys is None and (threshold != 1 or checkpoint_file is not None or proved):
+            raise ValueError("threshold, checkpoint_file and proved need the ledger's public keys: pass keys=")
         if token is not None and auth is not None:
             raise ValueError("pass token or auth, not both")
         if tls and not all(server.secure for server in servers):
@@ -92,6 +99,7 @@ class Client:
         self._transport = Transport(servers, Pool(tls, connect_timeout), authorization, timeout, retry_for)
         store = MemoryStore() if checkpoint_file is None else FileStore(checkpoint_file)
         self._trust = None if keys is None else Trust(self._transport, read_signers(keys), threshold, store)
+        self._proved = ProvedReads(self._required_trust()) if proved else None
         self._writer = Writer(self._transport, self._trust.given[0] if self._trust else None)
 
     def __enter__(self) -> "Client":
@@ -137,20 +145,22 @@ class Client:
     def batch(self, operations: Iterable[Put | Delete], *, request_id: str | None = None) -> Commit:
         """Writes all operations or none. All their conditions must hold."""
         commit = self._writer.write(list(operations), request_id)
+        if self._proved:
+            self._proved.wrote(commit)
         if self._trust:
             self._trust.check_related(commit.ledger_id)
         return commit
 
     def transaction(self, *, read_only: bool = False) -> Transaction:
         """Begins a transaction. With `read_only` it reads any amount at one moment, and meets no conflict."""
-        return Transaction(self._transport, self._trust, read_only)
+        return Transaction(self._transport, self._trust, self._proved, read_only)
 
     def transact(self, work: Callable[[Transaction], T]) -> T:
         """Runs a function in a transaction, commits it, and returns the function's result.
 
         After a conflict or a lost connection the function runs again, for as long as `retry_for` allows.
         """
-        return transact(self._transport, self._trust, work)
+        return transact(self._transport, self._trust, self._proved, work)
 
     # ---- Tables
 
@@ -158,10 +168,17 @@ class Client:
         """All tables. This is not verified."""
         return self._writer.tables()
 
-    def create_table(self, name: str, *, policy: Policy = "write-once", erasable: bool = False) -> Table:
+    def create_table(
+        self, name: str, *, policy: Policy = "write-once", erasable: bool = False, proved: bool = False
+    ) -> Table:
         """Creates a table. Creating it again with the same properties has no effect."""
-        request = self._writer.request("tables", {"name": name, "policy": policy, "erasable": erasable})
-        return self._transport.call(request, read_table)
+        body: dict[str, object] = {"name": name, "policy": policy, "erasable": erasable, "proved": proved}
+        return self._transport.call(self._writer.request("tables", body), read_table)
+
+    def set_proved(self, table: str, proved: bool = True) -> Table:
+        """Switches a table's proofs of state on or off. The server reads its entries in the background."""
+        request = self._writer.request(f"tables/{escaped(table)}", {"proved": proved})
+        return self._transport.call(replace(request, whole_body=True), read_table)
 
     def create_index(self, table: str, name: str, fields: str, *, unique: bool = False) -> None:
         """Declares an index for `find` on fields such as `customer.id, date:desc`. The table must exist."""
@@ -175,8 +192,10 @@ class Client:
     ) -> Entry | None:
         """The value of a key, now or `at` an earlier height or time. Returns None if the key is absent.
 
-        Neither absence nor that the revision is the newest one is proved.
+        Only a client with `proved=True` proves absence, and that the revision is the newest one.
         """
+        if self._proved and verify is not False:
+            return self._proved.get(table, to_bytes(key), at)
         raw, trust, at = to_bytes(key), self._verifier(verify), _in_utc(at)
         if trust and at is None:
             entry = trust.receipt(table, raw)
@@ -206,15 +225,23 @@ class Client:
         start: Data | None = None,
         stop: Data | None = None,
         reverse: bool = False,
-        at: int | datetime | None = None,
+        at: int | Sequence[int] | datetime | None = None,
         page_size: int | None = None,
         verify: bool | None = None,
     ) -> Iterator[Entry]:
         """The entries with a prefix, or from `start` to before `stop`, at one moment and in the order of their keys.
 
-        It is not proved that the list is complete.
+        Only a client with `proved=True` proves that the list is complete, once the iterator has ended. Then each shard
+        answers at a moment of its own, and `at` has one height for each shard.
         """
-        return self._select("scan", Range.of(table, prefix, start, stop), at, verify, reverse=reverse, limit=page_size)
+        wanted = Range.of(table, prefix, start, stop)
+        if self._proved and verify is not False:
+            if reverse:
+                raise unprovable("a reversed list", "reverse the result, or pass verify=False")
+            return self._proved.scan(wanted, at, page_size)
+        if isinstance(at, Sequence):
+            raise ValueError("only a proved scan takes several heights as at")
+        return self._select("scan", wanted, at, verify, reverse=reverse, limit=page_size)
 
     def find(
         self,
@@ -231,6 +258,8 @@ class Client:
 
         It is not proved that the list is complete or in order, or that its entries fit the conditions.
         """
+        if self._proved and verify is not False:
+            raise unprovable("find", "scan a prefix, or pass verify=False")
         query = {"where": where, "order": order, "scan_limit": scan_limit, "limit": page_size}
         return self._select("find", Range(table), at, verify, **query)
 
@@ -248,7 +277,12 @@ class Client:
     def history(
         self, key: Data, *, table: str = DEFAULT, page_size: int | None = None, verify: bool | None = None
     ) -> Iterator[Entry]:
-        """All revisions of a key, the oldest first, also deletions. It is not proved that the list is complete."""
+        """All revisions of a key, the oldest first, also deletions.
+
+        Only a client with `proved=True` proves that the list is complete, once the iterator has ended.
+        """
+        if self._proved and verify is not False:
+            return self._proved.history(table, to_bytes(key), page_size)
         raw, trust = to_bytes(key), self._verifier(verify)
 
         def read(page: Fields) -> Page:
@@ -282,6 +316,8 @@ class Client:
         It begins now, at the sequence number `start`, or `after` the `position` of an earlier watch. It is not proved
         that the server sends every entry.
         """
+        if self._proved and verify is not False:
+            raise unprovable("a watch", "pass verify=False, and get each key that it reports")
         raw = None if key is None else to_bytes(key)
         return Watch(self._transport, self._verifier(verify), Range.of(table, prefix), raw, start, after)
 

@@ -33,7 +33,10 @@ class Entry:
     author: str | None = None
     """The id of the principal who wrote it."""
     receipt: str | None = field(default=None, repr=False)
-    """The proof in JSON, which anybody with the public key can check. None if the entry was not verified."""
+    """The proof in JSON, which anybody with the public key can check. None if the entry was not verified.
+
+    After a proved read it is the page of the proof of state that has this entry.
+    """
 
     @property
     def verified(self) -> bool:
@@ -75,6 +78,8 @@ class Table:
     name: str
     policy: str
     erasable: bool
+    proved: bool = False
+    """Whether it gives the proofs of state that a client with `proved=True` needs."""
 
 
 @dataclass(frozen=True)
@@ -171,4 +176,5 @@ def read_commit(fields: Fields) -> Commit:
 
 
 def read_table(fields: Fields) -> Table:
-    return Table(fields.required("name", str), fields.required("policy", str), fields.required("erasable", bool))
+    name, policy = fields.required("name", str), fields.required("policy", str)
+    return Table(name, policy, fields.required("erasable", bool), bool(fields.optional("proved", bool)))

@@ -9,6 +9,7 @@ from typing import TypeVar
 
 from ._listing import Range, paged
 from ._model import DEFAULT, Commit, Data, Delete, Entry, Put, operation_fields, read_commit, read_found, to_bytes
+from ._state import ProvedReads, unprovable
 from ._transport import Backoff, Transport
 from ._trust import Trust
 from ._wire import Fields, Repeat, Request, escaped, refusal
@@ -28,12 +29,14 @@ T = TypeVar("T")
 class Transaction:
     """Made by `Client.transaction`, for one thread at a time. A `with` block commits it, unless the block raises.
 
-    If the client has keys, it verifies what the transaction reads, except for the transaction's own writes.
+    If the client has keys, it verifies what the transaction reads, except for the transaction's own writes. If it has
+    `proved=True`, the transaction can only write.
     """
 
-    def __init__(self, transport: Transport, trust: Trust | None, read_only: bool) -> None:
+    def __init__(self, transport: Transport, trust: Trust | None, proved: ProvedReads | None, read_only: bool) -> None:
         self._transport = transport
         self._trust = trust
+        self._proved = proved
         begin = Request("tx", body={"read_only": read_only})
         self.id = transport.call(begin, lambda begun: begun.required("tx_id", str))
         """After the commit, `Client.bundle` proves the transaction with this id."""
@@ -60,6 +63,7 @@ class Transaction:
 
     def get(self, key: Data, *, table: str = DEFAULT, for_update: bool = False) -> Entry | None:
         """The value of a key, or None. `for_update` locks the key until the end, so other writers wait."""
+        self._check_may_read()
         raw = to_bytes(key)
         body = {"table": table, "key": raw, "encoding": "base64", "for_update": for_update}
         try:
@@ -74,10 +78,15 @@ class Transaction:
         self, *, table: str = DEFAULT, prefix: Data | None = None, start: Data | None = None, stop: Data | None = None
     ) -> Iterator[Entry]:
         """Like `Client.scan`, with the transaction's own writes. The commit depends on the pages that were fetched."""
+        self._check_may_read()
         wanted = Range.of(table, prefix, start, stop)
         body, read = wanted.parameters(), partial(wanted.read_page, in_transaction=True)
         shown = paged(lambda cursor: self._call("scan", {**body, "cursor": cursor}, Repeat.READ, read))
         return map(self._checked, shown)
+
+    def _check_may_read(self) -> None:
+        if self._proved:
+            raise unprovable("the reads of a transaction", "read with the client, and write a batch with if_sequence")
 
     def _checked(self, entry: Entry) -> Entry:
         if self._trust and entry.sequence is not None:
@@ -121,6 +130,8 @@ class Transaction:
             self._setback = conflict
             raise
         self._open = False
+        if commit and self._proved:
+            self._proved.wrote(commit)
         if commit and self._trust:
             self._trust.check_related(commit.ledger_id)
         return commit
@@ -174,10 +185,12 @@ def _read_committed(fields: Fields) -> Commit | None:
     return commit
 
 
-def transact(transport: Transport, trust: Trust | None, work: Callable[[Transaction], T]) -> T:
+def transact(
+    transport: Transport, trust: Trust | None, proved: ProvedReads | None, work: Callable[[Transaction], T]
+) -> T:
     backoff = Backoff(transport.retry_for, transport.closed)
     while True:
-        transaction = Transaction(transport, trust, read_only=False)
+        transaction = Transaction(transport, trust, proved, read_only=False)
         try:
             with transaction:
                 return work(transaction)

@@ -1,6 +1,5 @@
 """Fetches proofs, compares them with the question, and compares their checkpoints with the remembered ones."""
 
-import hashlib
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -29,8 +28,6 @@ from .errors import (
 
 T = TypeVar("T")
 H = TypeVar("H", bound=HistoryError)
-
-SLOTS = 1024
 
 
 @dataclass(frozen=True)
@@ -69,8 +66,7 @@ class _Database:
     def ledger_of(self, table: str, key: bytes) -> str:
         if table.startswith("_"):
             return self.ledgers[0]
-        slot = int.from_bytes(hashlib.sha256(table.encode() + b"\0" + key).digest()[:2], "big") % SLOTS
-        return self.ledgers[slot % len(self.ledgers)]
+        return self.ledgers[verifier.shard_of(table, key, len(self.ledgers))]
 
     def named(self, ledger: str) -> str | None:
         """The server and the store know the first ledger as None."""
@@ -111,6 +107,15 @@ class Trust:
         if self._learned is None:
             self._learned = self._cosigned_if_needed(self._learn)
         return self._learned
+
+    def ledgers(self) -> list[str]:
+        return self._database().ledgers
+
+    def ledger_of(self, table: str, key: bytes) -> str:
+        return self._database().ledger_of(table, key)
+
+    def keyring(self) -> verifier.Keyring:
+        return self._database().keyring
 
     def _learn(self, cosigned: bool) -> _Database:
         """The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the others."""
@@ -233,6 +238,35 @@ class Trust:
             # A commit is final, so an older checkpoint of the same history will do.
             self._remember(database, ledger, part.checkpoint, None)
         return entries
+
+    # ---- Proofs of state
+
+    def state_page(
+        self, ledger: str, route: str, query: dict[str, object], answer: verifier.StateAnswer
+    ) -> verifier.StatePage:
+        """Fetches the next page of a ledger, and adds it to the answer."""
+        database = self._database()
+
+        def fetch(cosigned: bool) -> verifier.StatePage:
+            request = Request(route, {**query, "ledger": ledger, "cosigned": cosigned})
+            page = self._transport.send(request, lambda body: verifier.StatePage(body.decode()))
+            self._check_signed(database, ledger, page.checkpoint, page.text)
+            return page
+
+        page = self._cosigned_if_needed(fetch)
+        # The question says how new the state must be, so an older checkpoint of the same history will do here.
+        self._remember(database, ledger, page.checkpoint, None)
+        with proving("the proof of state", page.text):
+            answer.add(page)
+            verifier.require(
+                (page.shard, page.shards) == (database.ledgers.index(ledger), len(database.ledgers)),
+                f"ledger {ledger} answers as shard {page.shard} of {page.shards}, which the layout does not say",
+            )
+        return page
+
+    def remembered_blocks(self, ledger: str) -> int:
+        remembered = self._store.load(self._database().named(ledger))
+        return remembered.tree_size if remembered else 0
 
     # ---- Checkpoints (docs/LEDGER.md, section Receipt)
 

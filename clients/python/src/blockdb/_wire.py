@@ -42,6 +42,8 @@ class Request:
     accept: str = JSON
     request_id: str | None = None
     last_event_id: str | None = None
+    whole_body: bool = False
+    """Also sends the fields that are False."""
 
     @property
     def method(self) -> str:
@@ -52,7 +54,9 @@ class Request:
         return f"/api/v1/{self.route}?{query}".removesuffix("?")
 
     def content(self) -> bytes:
-        return b"" if self.body is None else json.dumps(given(self.body), default=encoded).encode()
+        if self.body is None:
+            return b""
+        return json.dumps(self.body if self.whole_body else given(self.body), default=encoded).encode()
 
     def __str__(self) -> str:
         return f"{self.method} /api/v1/{self.route:.100}"

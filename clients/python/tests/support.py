@@ -260,6 +260,21 @@ class _Handler(BaseHTTPRequestHandler):
         self.do_GET()
 
 
+class Witness:
+    """Cosigns any checkpoint under the name w."""
+
+    def __init__(self) -> None:
+        self._private = ed25519.Ed25519PrivateKey.generate()
+        typed = b"\4" + self._private.public_key().public_bytes_raw()
+        self._key_id = hashlib.sha256(b"w\n" + typed).digest()[:4]
+        self.key = f"w+{self._key_id.hex()}+{b64(typed)}"
+
+    def cosigned(self, receipt: dict[str, Any]) -> dict[str, Any]:
+        note = receipt["checkpoint"]
+        signature = self._private.sign(b"cosignature/v1\ntime 0\n" + blockdb.Checkpoint(note).text.encode())
+        return receipt | {"checkpoint": f"{note}\u2014 w {b64(self._key_id + bytes(8) + signature)}\n"}
+
+
 class Forger:
     """The owner of a ledger's key, who signs what no real server would. Its ledger is one block of two entries."""
 

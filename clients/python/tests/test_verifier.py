@@ -1,21 +1,19 @@
 """The package's verifier, with the signatures of `cryptography`, against the project's test vectors."""
 
-import base64
-import hashlib
 import json
 import shutil
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 import blockdb
 from blockdb import _verifier
 from blockdb._proofs import signature_holds
-from support import ROOT, found
+from support import ROOT, Asked, Proxy, Reply, Witness, found
 
 VECTORS = json.loads((ROOT / "blockdb-storage/src/test/resources/vectors/ledger-v1.json").read_bytes())
 
@@ -49,23 +47,44 @@ def test_receipts_of_the_ledgers() -> None:
 def test_witnesses_and_a_stamp_can_be_demanded(tmp_path: Path) -> None:
     ledger = VECTORS["ledgers"][0]
     keys, receipt = [key["verifier_key"] for key in ledger["keys"]], dict(ledger["receipts"][0]["receipt"])
-    private = Ed25519PrivateKey.generate()
-    typed = b"\x04" + private.public_key().public_bytes_raw()
-    key_id = hashlib.sha256(b"w\n" + typed).digest()[:4]
-    witness = f"w+{key_id.hex()}+{base64.b64encode(typed).decode()}"
+    witness = Witness()
     with pytest.raises(blockdb.UnprovedError, match="missing: w"):
-        blockdb.verify_receipt(json.dumps(receipt), keys, witnesses=witness)
+        blockdb.verify_receipt(json.dumps(receipt), keys, witnesses=witness.key)
     with pytest.raises(ValueError, match="line 1 of the witness policy"):
         blockdb.verify_receipt(json.dumps(receipt), keys, witnesses="quorum w")
 
-    signature = private.sign(b"cosignature/v1\ntime 0\n" + blockdb.Checkpoint(receipt["checkpoint"]).text.encode())
-    receipt["checkpoint"] += f"\u2014 w {base64.b64encode(key_id + bytes(8) + signature).decode()}\n"
+    receipt = witness.cosigned(receipt)
     policy, roots = tmp_path / "policy", tmp_path / "roots.pem"
-    policy.write_text(witness)
+    policy.write_text(witness.key)
     roots.write_text("-----BEGIN CERTIFICATE-----")
     assert blockdb.verify_receipt(json.dumps(receipt), keys, witnesses=policy).sequence == receipt["sequence"]
     with pytest.raises(blockdb.UnprovedError, match="no time stamp"):
         blockdb.verify_receipt(json.dumps(receipt), keys, witnesses=policy, stamp_ca=roots)
+
+
+def test_the_client_fetches_a_witnessed_receipt(
+    proxied: blockdb.Client, proxy: Proxy, table: str, certificates: Path
+) -> None:
+    def cosign(asked: Asked, old: str = "", new: str = "") -> Reply:
+        reply = proxy.pass_on(replace(asked, path=asked.path.replace("witnessed=true", "").replace(old, new)))
+        return Reply(body=json.dumps(witness.cosigned(json.loads(reply.body))).encode())
+
+    witness = Witness()
+    first, second = (proxied.put("k", value, table=table).sequence for value in "12")
+    with pytest.raises(blockdb.RefusedError) as refused:
+        proxied.receipt("k", table=table, witnesses=witness.key)
+    assert refused.value.status == 409
+    proxy.rules["witnessed=true"] = cosign
+    saved = str(found(proxied.receipt("k", table=table, witnesses=witness.key)).receipt)
+    assert blockdb.verify_receipt(saved, proxy.behind.keys(), witnesses=witness.key).text == "2"
+    with pytest.raises(blockdb.UnprovedError, match="missing: w"):
+        proxied.receipt("k", table=table, witnesses=Witness().key)
+    proxy.rules["witnessed=true"] = lambda asked: cosign(asked, f"sequence={second}", f"sequence={first}")
+    with pytest.raises(blockdb.UnprovedError, match="different entry"):
+        proxied.receipt("k", table=table, witnesses=witness.key)
+    proxy.misdirect("stamped=true", "stamped=true", "")
+    with pytest.raises(blockdb.UnprovedError, match="no time stamp"):
+        proxied.receipt("k", table=table, stamp_ca=certificates / "ca.pem")
 
 
 @pytest.mark.parametrize("group", ["refused_receipts", "crafted", "texts", "notes", "thresholds"])

@@ -24,7 +24,7 @@ from ._model import (
     read_table,
     to_bytes,
 )
-from ._proofs import Keys, read_signers
+from ._proofs import Keys, read_policy, read_signers
 from ._state import ProvedReads, unprovable
 from ._transaction import Transaction, transact
 from ._transport import Transport
@@ -323,9 +323,25 @@ class Client:
 
     # ---- Proofs
 
-    def receipt(self, key: Data, *, table: str = DEFAULT, sequence: int | None = None) -> Entry | None:
-        """The verified revision with this number, or the newest one. It may be a deletion, expired or erased."""
-        return self._required_trust().receipt(table, to_bytes(key), sequence)
+    def receipt(
+        self,
+        key: Data,
+        *,
+        table: str = DEFAULT,
+        sequence: int | None = None,
+        witnesses: str | os.PathLike[str] | None = None,
+        stamp_ca: os.PathLike[str] | None = None,
+    ) -> Entry | None:
+        """The verified revision with this number, or the newest one. It may be a deletion, expired or erased.
+
+        `witnesses` and `stamp_ca` demand what they do in `verify_receipt`. Until the server has such a receipt, this
+        raises a `RefusedError` with the status 409.
+        """
+        trust, policy = self._required_trust(), None if witnesses is None else read_policy(witnesses)
+        entry = trust.receipt(table, to_bytes(key), sequence)
+        if entry is None or (policy is None and stamp_ca is None):
+            return entry
+        return trust.endorsed(entry, policy, None if stamp_ca is None else os.fspath(stamp_ca))
 
     def bundle(self, transaction_id: str) -> list[Entry]:
         """Proves that a transaction has written exactly these entries. They have no values, and share one receipt."""

@@ -187,6 +187,18 @@ class Trust:
         self._remember(database, ledger, receipt.checkpoint, before)
         return entry
 
+    def endorsed(self, plain: Entry, policy: verifier.Policy | None, roots: str | None) -> Entry:
+        """The same entry under a checkpoint with cosignatures or a stamp. That may be older than the remembered one."""
+        database = self._database()
+        wanted = {"witnessed": policy is not None, "stamped": roots is not None, "cosigned": self._threshold > 1}
+        request = about_key("receipt", plain.table, plain.key, sequence=plain.sequence, **wanted)
+        receipt = self._transport.send(request, _Receipt.read)
+        entry = self._check(database, database.ledger_of(plain.table, plain.key), receipt, None)
+        with proving("the receipt", receipt.text):
+            verifier.require(entry.sequence == plain.sequence, "it is for a different entry than the one requested")
+            verifier.endorsements(receipt.checkpoint, policy, roots)
+        return entry
+
     def confirm(self, shown: Entry, at: int | datetime | None = None) -> Entry:
         """Replaces an entry that the server has shown by the proved one. It must not be newer than `at`."""
         what = f"entry {shown.sequence} of key {shown.key[:100]!r} in table {shown.table!r}"

@@ -64,7 +64,7 @@ class RetentionClusterTest {
             a.gate().admit(older);
 
             members.start("c");
-            members.awaitSettled();
+            Members.await("a hears from c", () -> a.members().stream().allMatch(MemberStatus::reachable));
             retention.placeHold("h", TABLE, bytes("held"), "order", "");
             assertThrows(MemberRefusedException.class, () -> a.gate().admit(older));
             members.awaitSettled();

@@ -158,6 +158,9 @@ public final class EraseCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
+        if (!list && !pending && format != OutputFormat.TABLE && format != OutputFormat.JSON) {
+            throw new UsageException("--output " + format + " needs --list or --pending");
+        }
         if (due) {
             return eraseDue(format);
         }
@@ -171,9 +174,6 @@ public final class EraseCommand extends BaseCommand {
         String given = written;
         if (given == null) {
             throw new UsageException("KEY is missing; --list shows what was erased");
-        }
-        if (format != OutputFormat.TABLE && format != OutputFormat.JSON) {
-            throw new UsageException("--output " + format + " needs --list or --pending");
         }
         TableName name = table.toWrite();
         byte[] key = Limits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", given));
@@ -213,7 +213,7 @@ public final class EraseCommand extends BaseCommand {
         if (format == OutputFormat.TABLE) {
             out().line("Erased " + Counts.format(erased) + (erased == 1 ? " value" : " values"));
         } else {
-            try (Rows rows = Rows.of(format, session(), List.of(Column.number("erased", "")))) {
+            try (Rows rows = Rows.object(out(), List.of(Column.number("erased", "")), false)) {
                 rows.add(erased);
             }
         }

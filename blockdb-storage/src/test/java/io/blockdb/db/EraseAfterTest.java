@@ -109,7 +109,7 @@ class EraseAfterTest {
         assertIdle();
         assertEquals(1, db.shard().level());
         Commit rule = db.retention().keep(TABLE, MONTH, "ada");
-        assertEquals(7, db.shard().level());
+        assertEquals(6, db.shard().level());
         assertEquals(
                 "{\"keep\":2592000,\"erase_after\":0}",
                 new String(db.receipt(rule.sequence()).value(), UTF_8));

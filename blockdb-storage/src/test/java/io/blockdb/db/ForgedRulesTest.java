@@ -138,7 +138,7 @@ class ForgedRulesTest {
 
     @Test
     void whatRetentionAndHoldsForbid() throws IOException {
-        BlockEntry level = put(SystemTables.FORMAT, "level", LevelTable.value(7, "w"));
+        BlockEntry level = put(SystemTables.FORMAT, "level", LevelTable.value(6, "w"));
         BlockEntry erasure = entry(
                 EntryLeaf.KIND_PUT,
                 SystemTables.ERASURES,
@@ -152,7 +152,7 @@ class ForgedRulesTest {
         refused("is placed while it stands", level, hold("active"), hold("active"));
         refused("no such hold stands", level, hold("released"));
         refused("does not parse", level, rule(-1));
-        refused("needs level 7", rule(60));
+        refused("needs level 6", rule(60));
         refused(
                 "next <= seen",
                 level,

@@ -33,7 +33,7 @@ class RetentionRulesTest {
         ada = engine.commits(new Ask().putSalted("t", "ada/1", "secret", 1));
         engine.refuses(Reason.LEVEL_CONFLICT, FIRST, rule(1, 0));
         engine.refuses(Reason.LEVEL_CONFLICT, FIRST, hold("early", ""));
-        engine.commits(new Ask().operation(new Operation.RaiseLevel(7, "w")));
+        engine.commits(new Ask().operation(new Operation.RaiseLevel(6, "w")));
     }
 
     @AfterEach

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** {@code _retention}: how long the values of a table stay, keyed by its name. The time to keep them never shrinks. */
 public final class RetentionTable extends SystemTable {
     /** The first level of the rules that has this table, {@code _holds} and {@code _sweeps}. */
-    public static final int LEVEL = 7;
+    public static final int LEVEL = 6;
 
     @Override
     TableName name() {

@@ -40,9 +40,12 @@ class ArchitectureTest {
             Map.entry("input", List.of()),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
+            Map.entry("anchors", List.of("base", "io", "proof", "bucket")),
+            Map.entry("bucket", List.of("io")),
             Map.entry("memtable", List.of("base")),
             Map.entry("sstable", List.of("base", "io")),
             Map.entry("ledger", List.of("base", "io", "proof")),
+            Map.entry("witness", List.of("base", "io", "proof")),
             Map.entry("manifest", List.of("base", "io")),
             Map.entry("compaction", List.of("base", "io", "sstable", "manifest")),
             Map.entry("service", List.of("base", "proof", "access", "locks", "ledger", "db")),
@@ -71,6 +74,8 @@ class ArchitectureTest {
             "io", List.of("net.openhft..", "com.sun.nio.file.."),
             "input", List.of("com.fasterxml.jackson.core.."),
             "tls", List.of("javax.net.ssl.."),
+            "proof", List.of("javax.security.auth.x500.."),
+            "bucket", List.of("javax.xml.stream.."),
             "signers", List.of("javax.net.ssl..", "com.fasterxml.jackson.core.."),
             "sstable", List.of("net.jpountz.."),
             "ledger", List.of("net.jpountz.."),
@@ -221,20 +226,21 @@ class ArchitectureTest {
 
     @Test
     void timeAndRandomnessComeOnlyFromTheEnvironment() {
-        // Certificates and tokens are files of connections, not of a database.
+        // Certificates and credentials are files of connections, not of a database.
         noClasses()
                 .that()
-                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls", "io.blockdb.signers")
+                .resideOutsideOfPackages("io.blockdb.io..", "io.blockdb.tls", "io.blockdb.signers", "io.blockdb.bucket")
                 .should()
                 .dependOnClassesThat(DescribedPredicate.describe(
                         "are clocks or randomness",
                         type -> type.isAssignableTo(java.time.Clock.class)
-                                || type.isEquivalentTo(java.time.Instant.class)
                                 || type.isEquivalentTo(java.util.Random.class)
                                 || type.isEquivalentTo(java.util.concurrent.ThreadLocalRandom.class)
                                 || type.isEquivalentTo(java.util.UUID.class)))
                 .orShould()
                 .callMethod(System.class, "currentTimeMillis")
+                .orShould()
+                .callMethod(java.time.Instant.class, "now")
                 .orShould()
                 .callMethod(Math.class, "random")
                 .orShould()

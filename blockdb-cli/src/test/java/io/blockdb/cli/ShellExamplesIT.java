@@ -29,7 +29,7 @@ final class ShellExamplesIT {
     private static final Pattern COMMAND = Pattern.compile("(?m)^\\$ (.*<< 'END'\n(?s:.*?)^END\n|.*\n)");
 
     /** What a terminal no longer shows: the progress bar of a command that was slow. */
-    private static final Pattern ERASED = Pattern.compile("[^\n]*\r\\e\\[K");
+    static final Pattern ERASED = Pattern.compile("[^\n]*\r\\e\\[K");
 
     /** A server runs in the background until the page ends. Redis clients find its port, and HTTP errors count. */
     private static final String PRELUDE = """
@@ -100,7 +100,7 @@ final class ShellExamplesIT {
     }
 
     /** A {@code console} block shows the output on a terminal. */
-    private static String commands(Example example) {
+    static String commands(Example example) {
         if (example.language().equals("sh")) {
             return example.text();
         }
@@ -112,7 +112,7 @@ final class ShellExamplesIT {
     }
 
     /** The output that a block shows, as patterns. An ellipsis stands for any text, and alone for any lines. */
-    private static List<String> shown(Example example) {
+    static List<String> shown(Example example) {
         List<String> patterns = new ArrayList<>();
         for (String line :
                 COMMAND.matcher(example.text()).replaceAll("").lines().toList()) {

@@ -59,6 +59,7 @@ class OpenApiAnswersTest {
     void everyAnswerIsGivenAndIsAsItIsDescribed() throws Exception {
         damaged();
         withoutKey();
+        new AskingAWitness(asking).everything(directory.resolve("witness"));
         try (TrialServer server = new TrialServer(directory.resolve("db"))) {
             asking.of(server.port(), null);
             writing();
@@ -86,6 +87,7 @@ class OpenApiAnswersTest {
         fromPages();
         new AskingInTransactions(asking).whereThereAreNone(directory.resolve("no-transactions"));
         new AskingWithShards(asking).everything(directory.resolve("shards"));
+        new AskingAboutAnchors(asking).everything(directory.resolve("anchored"));
         withAuthentication();
         Set<String> described = new TreeSet<>();
         for (Description.Operation operation : description.operations().values()) {

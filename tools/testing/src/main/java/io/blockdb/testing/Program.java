@@ -18,6 +18,12 @@ public enum Program {
     CURL("curl", List.of("curl"), "--version"),
     DPKG_DEB("dpkg", List.of("dpkg-deb"), "--version"),
     GIT("git", List.of("git"), "--version"),
+    /** With the sources of sumdb. Debian's comes first, because its standard library is compiled already. */
+    GO(
+            "golang-go golang-golang-x-mod-dev",
+            List.of("/usr/bin/go", "go"),
+            "list",
+            "/usr/share/gocode/src/golang.org/x/mod/sumdb/note/note.go"),
     /** Debian 12 lacks it. conda-forge has it. */
     GRPCURL("", List.of("grpcurl"), "-version"),
     LINTIAN("lintian", List.of("lintian"), "--version"),
@@ -30,6 +36,8 @@ public enum Program {
     REDIS_SERVER("redis-server", List.of("redis-server"), "--version"),
     /** The one of util-linux. That of BSD has other options. */
     SCRIPT("bsdutils", List.of("script"), "--version"),
+    /** An S3 server. Debian 12 lacks it. conda-forge has it as seaweedfs. */
+    SEAWEEDFS("", List.of("weed"), "version"),
     SHA256SUM("coreutils", List.of("sha256sum"), "--version"),
     /** Its tests also need pkcs11-tool, which has no option that succeeds without a token. */
     SOFTHSM("softhsm2 opensc", List.of("softhsm2-util"), "--version"),

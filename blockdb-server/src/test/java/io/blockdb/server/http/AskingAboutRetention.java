@@ -6,6 +6,7 @@ import java.util.List;
 /** The requests of {@link OpenApiAnswersTest} about retention rules and holds. */
 record AskingAboutRetention(Asking asking) {
     void everything() throws IOException {
+        asking.request("createTable").expect(201);
         asking.request("createTable")
                 .body("{\"name\":\"kept\",\"erasable\":true,\"keep\":\"10y\",\"erase_after\":\"11y\"}")
                 .expect(201);

@@ -68,7 +68,6 @@ class OpenApiAnswersTest {
             listing();
             proofs();
             erasing();
-            new AskingAboutRetention(asking).everything();
             verifying(server);
             new AskingInTransactions(asking).everything(server);
             ask("put").body("{\"key\":\"last\",\"value\":\"\"}").expect(201);

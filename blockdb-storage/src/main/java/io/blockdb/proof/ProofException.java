@@ -33,7 +33,9 @@ public final class ProofException extends Exception {
         /** If the verifier demands it: that enough witnesses have cosigned the checkpoint. */
         WITNESSES("witnesses"),
         /** If the verifier demands it: that a trusted authority has stamped the checkpoint. */
-        STAMP("stamp");
+        STAMP("stamp"),
+        /** In a proof of state: that a confirmed root gives this answer to the caller's question, and no other. */
+        STATE("state");
 
         private final String label;
 

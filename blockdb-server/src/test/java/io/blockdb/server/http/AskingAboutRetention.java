@@ -3,14 +3,15 @@ package io.blockdb.server.http;
 import java.io.IOException;
 import java.util.List;
 
-/** The requests of {@link OpenApiAnswersTest} about retention rules and holds. */
+/** The requests of {@link OpenApiAnswersTest} about altered tables, retention rules and holds. */
 record AskingAboutRetention(Asking asking) {
     void everything() throws IOException {
-        asking.request("createTable").expect(201);
         asking.request("createTable")
                 .body("{\"name\":\"kept\",\"erasable\":true,\"keep\":\"10y\",\"erase_after\":\"11y\"}")
                 .expect(201);
         for (String id : List.of("alterTable", "alterTableByPost")) {
+            asking.request(id).expect(200);
+            asking.request(id).with("name", "nowhere").expect(404);
             asking.request(id).with("name", "kept").body("{\"keep\":\"9y\"}").expect(409);
         }
         asking.request("listTables").expect(200);

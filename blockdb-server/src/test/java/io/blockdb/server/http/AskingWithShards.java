@@ -36,7 +36,6 @@ final class AskingWithShards {
                 ask(id).expect(200);
             }
             ask("metrics").header("Accept: application/json").expect(200);
-            new AskingAboutRetention(asking).everything();
             ShardReportsTest.flipBit(cluster.directory(0), 1);
             ask("verify").body("{}").expect(200);
         }

@@ -68,6 +68,7 @@ class OpenApiAnswersTest {
             listing();
             proofs();
             erasing();
+            new AskingAboutRetention(asking).everything();
             verifying(server);
             new AskingInTransactions(asking).everything(server);
             ask("put").body("{\"key\":\"last\",\"value\":\"\"}").expect(201);
@@ -136,10 +137,6 @@ class OpenApiAnswersTest {
         ask("createTable")
                 .body("{\"name\":\"customers\",\"policy\":\"write-once\"}")
                 .expect(409);
-        for (String id : List.of("alterTable", "alterTableByPost")) {
-            ask(id).expect(200);
-            ask(id).with("name", "nowhere").expect(404);
-        }
         ask("createIndex").expect(201);
         ask("createIndex").expect(200);
         ask("createIndex")

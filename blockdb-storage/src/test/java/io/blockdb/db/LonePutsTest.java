@@ -87,6 +87,8 @@ class LonePutsTest {
     void obeysUniqueIndexes() throws IOException {
         byte[] value = "{\"mail\":\"a\"}".getBytes(UTF_8);
         try (BlockDb db = open(disk)) {
+            db.provedTables().set(TableName.DEFAULT, true, ""); // a high level, but no index yet
+            db.put(key(0), key(0));
             db.createUniqueIndex(USERS, "mail", "mail", "");
             db.put(USERS, key(1), value);
             assertThrows(RefusedException.class, () -> db.put(USERS, key(2), value));

@@ -7,6 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
 import io.blockdb.db.Commit;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.state.LedgerState;
@@ -40,6 +41,12 @@ final class LonePuts {
     private final CommitPipeline pipeline;
     private final Environment.Clock clock;
 
+    /** Whether a put can be refused because of other keys. That needs an index or a layout of shards. */
+    private volatile boolean dependsOnOtherKeys;
+
+    /** The ledger had neither when it had this many entries. Used only while the state is changed. */
+    private long independentAt = -1;
+
     LonePuts(LedgerState state, CommitPipeline pipeline, Environment.Clock clock) {
         this.state = state;
         this.pipeline = pipeline;
@@ -69,9 +76,8 @@ final class LonePuts {
         }
     }
 
-    /** From the level of unique indexes on, a put can be refused because of other keys. */
     private boolean hasPlainRules(TableName table) {
-        return state.level() < IndexesTable.UNIQUE_LEVEL
+        return !dependsOnOtherKeys
                 && !table.isSystem()
                 && !state.catalog().of(table).erasable();
     }
@@ -80,6 +86,9 @@ final class LonePuts {
         Index index = state.index();
         Ledger ledger = state.ledger();
         LedgerPoint before = ledger.head();
+        if (before != null && before.entries() != independentAt && state.level() >= IndexesTable.UNIQUE_LEVEL) {
+            dependsOnOtherKeys = index.hasEntries(SystemTables.INDEXES) || index.hasEntries(SystemTables.SHARDS);
+        }
         long now = clock.micros();
         if (before == null
                 || Math.max(now, before.entries()) > EntryLeaf.NUMBER_MAX
@@ -115,6 +124,7 @@ final class LonePuts {
         }
         LedgerPoint head = Objects.requireNonNull(ledger.head());
         index.blockInserted(head);
+        independentAt = head.entries();
         state.publication().publishAll(head);
         return Optional.of(
                 new Commit(before.entries(), 1, header.height(), appended.hash(), header.timestamp(), false));

@@ -94,10 +94,7 @@ abstract class S3Contract extends BucketContract {
 
     @Test
     void takesAContinuousBackupAndItsErasures() throws Exception {
-        checkBackup(Buckets.open(server().url(server().newBucket(true), "a b+c"), S3Server.VARIABLES));
-    }
-
-    static void checkBackup(Bucket bucket) throws IOException {
+        Bucket bucket = Buckets.open(server().url(server().newBucket(true), "a b+c"), S3Server.VARIABLES);
         TableName people = TableName.of("people");
         try (BlockDb db = BlockDb.open(
                 Path.of("/db"),

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-@Tag("soak")
+@Tag("full")
 class SeaweedBucketTest extends S3Contract {
     @Override
     S3Server server() throws Exception {
@@ -22,6 +22,7 @@ class SeaweedBucketTest extends S3Contract {
     }
 
     @Test
+    @Tag("soak")
     void listsMoreThanAPageOfTheServer() throws Exception {
         Bucket bucket = Buckets.open(server().url(server().newBucket(true), "a b+c"), S3Server.VARIABLES);
         List<String> names = new ArrayList<>();
@@ -39,6 +40,7 @@ class SeaweedBucketTest extends S3Contract {
     }
 
     @Test
+    @Tag("soak")
     void aSlowAnswerEndsAtTheTimeLimit() throws Exception {
         try (FaultyProxy proxy = new FaultyProxy(server().port())) {
             behind(proxy, "").put("a", bytes("content"));

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * SeaweedFS, a real S3 server. It takes seconds to start, so all tests of a JVM share one, and it ends with the JVM.
- * In its first 15 seconds, only one bucket takes objects without a wait. curl signs the requests of this class. Their keys must need no escaping.
+ * SeaweedFS, a real S3 server. It takes 18 seconds to start, so all tests of a JVM share one, and it ends with the JVM.
+ * curl signs the requests of this class. Their keys must need no escaping.
  */
 public final class Seaweed implements S3Server {
     private static @Nullable Seaweed shared;
@@ -56,13 +56,12 @@ public final class Seaweed implements S3Server {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile());
         builder.environment().putAll(VARIABLES);
-        builder.environment().put("WEED_MASTER_VOLUME_GROWTH_COPY_1", "1"); // One volume for each bucket, not seven.
         Process process = builder.start();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(process, directory, sockets)));
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         while (true) {
             try {
-                newBucket(false);
+                overwrite(newBucket(false), "ready", new byte[1]);
                 return;
             } catch (IOException notYet) {
                 if (process.waitFor(250, TimeUnit.MILLISECONDS) || System.nanoTime() - deadline > 0) {

@@ -13,7 +13,7 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 /** Writes the completion script for fish, which picocli does not. */
 final class FishCompletion {
     /** The labels of files and directories in the help. */
-    private static final Set<String> FILES = Set.of("FILE", "DIR", "BACKUP_DIR", "OLDER", "PROOF");
+    private static final Set<String> FILES = Set.of("FILE", "DIR", "BACKUP", "OLDER", "PROOF");
 
     private FishCompletion() {}
 

@@ -1,13 +1,11 @@
 package io.blockdb.cli.backups;
 
-import io.blockdb.bucket.Buckets;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Sizes;
@@ -83,7 +81,7 @@ public final class BackupCommand extends BaseCommand {
             arity = "0..1",
             paramLabel = "DIR",
             description = "A new or empty directory, or an earlier backup.")
-    private @Nullable String named;
+    private @Nullable Path named;
 
     private Path directory = Path.of("");
 
@@ -106,10 +104,10 @@ public final class BackupCommand extends BaseCommand {
         if (named == null) {
             throw new UsageException("DIR is missing");
         }
-        if (Buckets.isUrl(named)) {
+        if (BackupPlace.of(spec(), named).isUrl()) {
             throw new UsageException("'backup' writes to a directory. For a bucket, set [backup] url of the server");
         }
-        directory = PathText.of(named);
+        directory = named;
         if (withKeys || copy) {
             root().requireDirectory(
                             withKeys ? "--with-keys" : "--copy", "use it on the machine that has the" + " directory");

@@ -16,6 +16,7 @@ import io.blockdb.db.BucketReport;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.RestoreReport;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,8 +55,8 @@ final class BackupVerifyCommand extends BaseCommand {
             Column.number("checkpoint_size", ""),
             Column.flag("trusted_key", ""));
 
-    @Parameters(index = "0", paramLabel = "URL", description = "s3://BUCKET/PREFIX, or a directory.")
-    private String url;
+    @Parameters(index = "0", paramLabel = "BACKUP", description = "s3://BUCKET/PREFIX, or a directory.")
+    private Path backup;
 
     @Mixin
     private BackupKeys keys;
@@ -68,10 +69,11 @@ final class BackupVerifyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        BackupPlace place = new BackupPlace(url);
+        BackupPlace place = BackupPlace.of(spec(), backup);
         if (place.isCopy()) {
-            throw new UsageException(Text.printable(url) + " is a copy of a database, not a continuous backup; check it"
-                    + " with 'blockdb-cli -d DIR verify'");
+            throw new UsageException(
+                    Text.printable(place.text()) + " is a copy of a database, not a continuous backup; check it"
+                            + " with 'blockdb-cli -d DIR verify'");
         }
         Bucket bucket = place.bucket(session());
         BucketReport report;

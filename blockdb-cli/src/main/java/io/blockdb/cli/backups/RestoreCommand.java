@@ -70,7 +70,7 @@ public final class RestoreCommand extends BaseCommand {
             List.of(Column.time("newest_block", ""), Column.flag("read_only", ""), Column.number("later_erasures", ""));
 
     @Parameters(index = "0", paramLabel = "BACKUP", description = "The directory of the backup, or s3://BUCKET/PREFIX.")
-    private String backup;
+    private Path backup;
 
     @Option(
             names = "--at",
@@ -94,7 +94,7 @@ public final class RestoreCommand extends BaseCommand {
         if (session().shared() != null) {
             throw new UsageException("the session has a database open: leave the session to restore another one");
         }
-        BackupPlace place = new BackupPlace(backup);
+        BackupPlace place = BackupPlace.of(spec(), backup);
         Path directory = root().directory();
         if (place.isContinuous(session())) {
             restoreContinuous(place, directory, format);

@@ -110,11 +110,12 @@ class ContinuousBackupServerTest {
         long height;
         Path stamp;
         try (RunningServer server = new RunningServer(root.resolve("data"), settings("5m"))) {
-            await("the first upload ends", () -> Files.exists(directory().resolve("points")));
+            await(
+                    "the first upload ends",
+                    () -> !bucket().list("points/", "", 1).isEmpty());
             post(server, "put", "{'key':'last','value':'word'}");
             height = Long.parseLong(server.get("/health").field("blockchain_height"));
-            LedgerId ledger =
-                    LedgerId.parse(server.get("/api/v1/ledger/checkpoint").field("ledger_id"));
+            LedgerId ledger = verify().ledgers().get(0).ledgerId();
             stamp = AnchorFiles.of(root.resolve("data"), ledger).directory().resolve("stamps/0000000000000001");
             Files.createDirectories(stamp.getParent());
             Files.writeString(stamp, "a stamp");

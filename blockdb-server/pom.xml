@@ -141,6 +141,8 @@
         <excludes>
           <exclude>index.js</exclude>
           <exclude>layout.js</exclude>
+          <exclude>search.js</exclude>
+          <exclude>state.js</exclude>
           <exclude>witnesses.js</exclude>
         </excludes>
       </resource>

@@ -1,12 +1,14 @@
 import { type Bytes, toKey } from "./codec.js";
 import type { Change, Entry } from "./entry.js";
 import { type CallOptions, Http, type HttpOptions } from "./http.js";
+import { type ProofOptions, ProvedReads } from "./proved.js";
 import {
   type FindOptions,
   type GetOptions,
   type Group,
   type GroupOptions,
   type ListOptions,
+  type ReadOptions,
   Reads,
   type ScanOptions,
 } from "./reads.js";
@@ -23,28 +25,42 @@ import {
   Writes,
 } from "./writes.js";
 
-export interface Options extends HttpOptions, TrustOptions {}
+export interface Options extends HttpOptions, TrustOptions {
+  /**
+   * Proves each `get`, `history` and `scan` with a proof of state that has all of this client's writes. Other reads throw.
+   * It needs `keys`, and tables that are proved.
+   */
+  proved?: boolean;
+}
 
 /**
  * A client of a BlockDB server, or of several that serve the same database. One is enough for a program, and its calls may
  * overlap. It retries without writing twice.
  *
  * With `keys`, each entry that it returns is proved by its receipt. No receipt proves that a key is absent, that a revision is
- * the newest one, or that a list is complete.
+ * the newest one, or that a list is complete. The mode `proved` proves these too.
  */
 export class BlockDb {
   readonly #http: Http;
   readonly #reads: Reads;
   readonly #writes: Writes;
+  readonly #proved?: ProvedReads;
 
   /** @param address such as "http://localhost:8080" */
   constructor(address: string | readonly string[], options: Options = {}) {
     this.#http = new Http([address].flat(), options);
     // Keys that are undefined by mistake must not switch the verification off.
     const trust =
-      "keys" in options || options.threshold || options.checkpoints ? new Trust(this.#http, options) : undefined;
-    this.#reads = new Reads(this.#http, trust);
-    this.#writes = new Writes(this.#http, trust);
+      "keys" in options || options.proved || options.threshold || options.checkpoints
+        ? new Trust(this.#http, options)
+        : undefined;
+    this.#proved = trust && options.proved ? new ProvedReads(trust) : undefined;
+    this.#reads = new Reads(this.#http, trust, !this.#proved);
+    this.#writes = new Writes(this.#http, trust, this.#proved);
+  }
+
+  #readsFor({ verify = true }: ReadOptions): ProvedReads | Reads {
+    return (verify && this.#proved) || this.#reads;
   }
 
   /** Resolves when the value is on disk. In a write-once table, the same value again gives the first commit. */
@@ -71,11 +87,19 @@ export class BlockDb {
   }
 
   /** Creates a table. Creating it again with the same properties has no effect. */
-  createTable(name: string, options: Pick<Table, "policy"> & { erasable?: boolean } & CallOptions): Promise<Table> {
+  createTable(
+    name: string,
+    options: Pick<Table, "policy"> & { erasable?: boolean; proved?: boolean } & CallOptions,
+  ): Promise<Table> {
     return this.#writes.createTable(
-      { name, policy: options.policy, erasable: options.erasable ?? false },
+      { name, policy: options.policy, erasable: options.erasable ?? false, proved: options.proved },
       options.signal,
     );
+  }
+
+  /** Switches the proofs of state of a table on or off. Only admins may. */
+  setProved(name: string, proved: boolean, options: CallOptions = {}): Promise<Table> {
+    return this.#writes.setProved(name, proved, options.signal);
   }
 
   /** The tables, as the server lists them. */
@@ -85,12 +109,12 @@ export class BlockDb {
 
   /** The newest value of a key; undefined if it was never written, was deleted, or has expired. */
   get(key: Bytes, options: GetOptions = {}): Promise<Entry | undefined> {
-    return this.#reads.get(key, options);
+    return this.#readsFor(options).get(key, options);
   }
 
   /** The entries of a table in the order of their keys. Pages are fetched as they are needed, and show one moment. */
   scan(options: ScanOptions = {}): AsyncGenerator<Entry, void> {
-    return this.#reads.scan(options);
+    return this.#readsFor(options).scan(options);
   }
 
   /** The entries whose JSON values meet a condition, as the server judges it. Pages are fetched as in `scan`. */
@@ -105,7 +129,7 @@ export class BlockDb {
 
   /** All revisions of a key with its deletions, the oldest first. Pages are fetched as in `scan`. */
   history(key: Bytes, options: ListOptions = {}): AsyncGenerator<Entry, void> {
-    return this.#reads.history(key, options);
+    return this.#readsFor(options).history(key, options);
   }
 
   /**
@@ -122,6 +146,14 @@ export class BlockDb {
     options: { table?: string; sequence?: number } & CallOptions = {},
   ): Promise<Entry | undefined> {
     return this.#reads.trust().entry(options.table ?? "default", toKey(key), options.sequence, options.signal);
+  }
+
+  /** A whole proof of state, after checking it, as `check-state` and `checkState` read it. Needs the mode `proved`. */
+  async stateProof(options: ProofOptions = {}): Promise<string> {
+    if (!this.#proved) {
+      throw new TypeError("a proof of state needs a client with the options keys and proved: true");
+    }
+    return this.#proved.proof(options);
   }
 
   /** The proof that all of a transaction has happened, after checking it. Needs keys. */

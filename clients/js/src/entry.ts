@@ -4,7 +4,9 @@ import { equal } from "./verifier/bytes.js";
 /** What the client has checked to prove an entry. */
 export interface Proof {
   /** The receipt as JSON. Anybody can check it with the public key. */
-  receipt: string;
+  receipt?: string;
+  /** In the mode `proved`, instead of a receipt: the page of the proof of state that has the entry, as JSON. */
+  state?: string;
   /** How many of your signers have signed it. */
   signers: number;
 }
@@ -21,7 +23,7 @@ export class Entry {
   /** The entry's number in its ledger; -1 for a write of the open transaction. */
   declare readonly sequence: number;
   declare readonly expiresAt?: number;
-  /** A proved entry has the ledger, the block, the time and the author. Others have what the server has sent. */
+  /** A proved entry has the ledger, the block, the author and, from a receipt, the time. Others have what the server has sent. */
   declare readonly ledgerId?: string;
   declare readonly height?: number;
   declare readonly timestamp?: number;

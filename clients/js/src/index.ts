@@ -12,6 +12,7 @@ export {
   UnreachableError,
 } from "./errors.js";
 export type { CallOptions } from "./http.js";
+export type { ProofOptions } from "./proved.js";
 export type {
   At,
   FindOptions,

@@ -4,6 +4,7 @@ import { absentIf, UnprovedError } from "./errors.js";
 import { type Call, type CallOptions, type Http, keyRoute, type Query } from "./http.js";
 import type { Trust } from "./trust.js";
 import { equal } from "./verifier/bytes.js";
+import { isPresent } from "./verifier/state.js";
 
 /** An earlier state: the height of a block, a time, or with shards a cut such as "12.40.7". */
 export type At = number | Date | string;
@@ -139,8 +140,10 @@ export async function* listing(
 export class Reads {
   readonly #http: Http;
   readonly #trust?: Trust;
+  readonly #receiptsSuffice: boolean;
 
-  constructor(http: Http, trust?: Trust) {
+  constructor(http: Http, trust: Trust | undefined, receiptsSuffice: boolean) {
+    this.#receiptsSuffice = receiptsSuffice;
     this.#http = http;
     this.#trust = trust;
   }
@@ -154,6 +157,11 @@ export class Reads {
 
   /** The function that proves the entries of a call; undefined if the call verifies nothing. */
   prover({ verify = this.#trust !== undefined, signal }: ReadOptions): ((entry: Entry) => Promise<Entry>) | undefined {
+    if (verify && !this.#receiptsSuffice) {
+      throw new TypeError(
+        "no proof of state covers find, watch or a read in a transaction: pass verify: false to take the server's word",
+      );
+    }
     const trust = verify ? this.trust() : undefined;
     return trust && ((entry) => trust.confirm(entry, signal));
   }
@@ -164,7 +172,7 @@ export class Reads {
     const prove = this.prover(options);
     if (prove && at === undefined) {
       const entry = await this.trust().entry(table, key, undefined, signal);
-      if (!entry || entry.deleted || (entry.expiresAt ?? Infinity) <= Date.now() * 1000) {
+      if (!entry || !isPresent(entry)) {
         return undefined;
       }
       if (entry.value === null) {

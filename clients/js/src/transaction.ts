@@ -2,6 +2,7 @@ import { type Bytes, type Fields, toBase64, toKey } from "./codec.js";
 import { type Entry, readFound } from "./entry.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
 import { Backoff, type Call, type CallOptions, type Http } from "./http.js";
+import type { Written } from "./proved.js";
 import { type ListOptions, listing, type Range, type ReadOptions, type Reads, rangeOf, readPage } from "./reads.js";
 import { encode, type Operation, type Writes } from "./writes.js";
 
@@ -134,14 +135,19 @@ class OpenTransaction implements Transaction {
     throw error;
   }
 
-  /** Returns the ledger that records the commit, if something was written. A repeated commit gets the first answer. */
-  async commit(): Promise<string | undefined> {
+  #readWritten(done: Fields): Written | undefined {
+    const ledgerId = done.textIfAny("ledger_id");
+    return ledgerId === undefined ? undefined : { ledgerId, height: done.count("height"), transactionId: this.id };
+  }
+
+  /** Returns where the commit is, if something was written. A repeated commit gets the first answer. */
+  async commit(): Promise<Written | undefined> {
     this.#ended = true;
     await this.#last;
     try {
       return await this.#http.json({ ...this.#call("commit", {}), write: "repeatable" }, (done) => {
         done.text("state", /^committed$/);
-        return done.textIfAny("ledger_id");
+        return this.#readWritten(done);
       });
     } catch (error) {
       if (error instanceof OutcomeUnknownError) {
@@ -153,12 +159,15 @@ class OpenTransaction implements Transaction {
   }
 
   /** Asks how the transaction has ended. An open one stays in doubt, because the commit may still be on its way. */
-  async #settle(lost: OutcomeUnknownError): Promise<string | undefined> {
+  async #settle(lost: OutcomeUnknownError): Promise<Written | undefined> {
     const call = { path: `tx/${encodeURIComponent(this.id)}`, signal: this.#signal };
-    const read = (found: Fields) => ["state", "ledger_id", "reason"].map((name) => found.textIfAny(name));
-    const [state, ledgerId, why] = await this.#http.json(call, read).catch(() => []);
+    const read = (found: Fields) => {
+      const state = found.textIfAny("state");
+      return [state, state === "committed" ? this.#readWritten(found) : undefined, found.textIfAny("reason")] as const;
+    };
+    const [state, written, why] = await this.#http.json(call, read).catch(() => []);
     if (state === "committed") {
-      return ledgerId;
+      return written;
     }
     if (state !== "aborted") {
       // To run the function again could write twice.
@@ -192,7 +201,10 @@ export async function transact<T>(
     const transaction = new OpenTransaction(id, http, reads, signal);
     try {
       const result = await work(transaction);
-      await writes.checkLedger(await transaction.commit(), signal);
+      const written = await transaction.commit();
+      if (written) {
+        await writes.done(written, signal);
+      }
       return result;
     } catch (error) {
       await transaction.rollback();

@@ -26,6 +26,7 @@ import { LAYOUT_KEY, LAYOUT_TABLE, parseLayout, shardOf } from "./verifier/layou
 import { checkParsed, parseReceipt, type Receipt } from "./verifier/receipt.js";
 import { Refused } from "./verifier/refused.js";
 import { keysIn } from "./verifier/saved.js";
+import { checkPage, type ProvedPage, parsePage, type Question } from "./verifier/state.js";
 
 /** Keeps the newest trusted checkpoint of each ledger, as the text of its signed note. */
 export interface CheckpointStore {
@@ -58,7 +59,7 @@ export interface Checkpoint {
 export interface Bundle {
   /** Anybody can check this text with the public keys. */
   json: string;
-  writes: { table: string; key: Uint8Array; deleted: boolean; ledgerId: string; sequence: number }[];
+  writes: { table: string; key: Uint8Array; deleted: boolean; ledgerId: string; sequence: number; height: number }[];
 }
 
 /** The ledgers of a database in the order of the shards, and who may sign for them. */
@@ -189,6 +190,11 @@ export class Trust {
     return this.#learned;
   }
 
+  /** The ledgers in the order of the shards. */
+  async ledgerIds(signal?: AbortSignal): Promise<string[]> {
+    return (await this.#ledgers(signal)).ids;
+  }
+
   // ---- Receipts and bundles
 
   #fetch(call: Call): Promise<Served> {
@@ -214,6 +220,11 @@ export class Trust {
       }
       return this.#check(served, ledger, signers, before, signal);
     };
+    return this.#caughtUp(prove, ledger, signers, signal);
+  }
+
+  /** Proves once more if the first answer is older than the remembered checkpoint. */
+  async #caughtUp<T>(prove: (cosigned: boolean) => Promise<T>, ledger: string, signers: Key[][], signal?: AbortSignal) {
     try {
       return await cosignedIfNeeded(prove);
     } catch (error) {
@@ -274,7 +285,7 @@ export class Trust {
       }
       const writes: Bundle["writes"] = [];
       for (const { outcome, entries, first } of parts) {
-        const { ledgerId } = outcome.header;
+        const { ledgerId, height } = outcome.header;
         for (const [i, { table, key, deleted }] of entries.entries()) {
           if (!table.startsWith("_") && ids[await shardOf(table, key, ids.length)] !== ledgerId) {
             throw new UnprovedError(
@@ -282,13 +293,42 @@ export class Trust {
               json,
             );
           }
-          writes.push({ table, key, deleted, ledgerId, sequence: first + i });
+          writes.push({ table, key, deleted, ledgerId, sequence: first + i, height });
         }
         // A commit is final, so an older checkpoint of the same history will do.
         await this.#advance(outcome.checkpoint, signers, undefined, signal);
       }
       return { json, writes };
     });
+  }
+
+  // ---- Proofs of state
+
+  /** Fetches and checks a page of a shard. The first page about the present must have all remembered blocks. */
+  async state(shard: number, call: Call, question: Question, previous?: ProvedPage) {
+    const { signal } = call;
+    const { ids, signers } = await this.#ledgers(signal);
+    const ledger = ids[shard];
+    const prove = async (cosigned: boolean) => {
+      const before = previous || question.at !== undefined ? undefined : await this.#remembered(ledger);
+      const query = { ...call.query, ledger: ids.length > 1 ? ledger : undefined, cosigned };
+      const [json, page] = await this.#http.send({ ...call, query }, (text) => [text, parsePage(text)] as const);
+      const { checkpoint } = page.receipt;
+      await this.#checkSigned(checkpoint, ledger, signers, json);
+      if (before && checkpoint.size < before.size) {
+        // This throws, and says whether the server lags or has another history.
+        await this.#advance(checkpoint, signers, before, signal);
+      }
+      const atLeast = Math.max(question.atLeast ?? 0, before?.size ?? 0);
+      const proved = await proving(checkPage(page, { ...question, atLeast }, previous, signers, this.#threshold), json);
+      if (proved.shard !== shard || proved.shards !== ids.length) {
+        const found = `shard ${proved.shard} of ${proved.shards}`;
+        throw new UnprovedError(`the proof must come from shard ${shard} of ${ids.length}, but is from ${found}`, json);
+      }
+      await this.#advance(checkpoint, signers, before, signal);
+      return { ...proved, json };
+    };
+    return this.#caughtUp(prove, ledger, signers, signal);
   }
 
   // ---- Checkpoints

@@ -1,6 +1,7 @@
 import { type Bytes, type Fields, toBase64, toBytes, toKey } from "./codec.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError } from "./errors.js";
 import { type Call, type CallOptions, type Http, keyRoute } from "./http.js";
+import type { ProvedReads, Written } from "./proved.js";
 import type { Trust } from "./trust.js";
 import { base64, hex } from "./verifier/bytes.js";
 
@@ -48,6 +49,8 @@ export interface Table {
   policy: "write-once" | "versioned";
   /** Whether its values can be erased one day. */
   erasable: boolean;
+  /** Whether it has proofs of state. */
+  proved: boolean;
 }
 
 /** An operation as the server takes it, without its type. */
@@ -89,13 +92,15 @@ function readCommit(done: Fields): Commit {
 export class Writes {
   readonly #http: Http;
   readonly #trust?: Trust;
+  readonly #proved?: ProvedReads;
   /** The policy of a table never changes. A table that does not exist yet may still get either one. */
   readonly #policies = new Map<string, Table["policy"]>([["default", "write-once"]]);
   #mayList = true;
 
-  constructor(http: Http, trust?: Trust) {
+  constructor(http: Http, trust?: Trust, proved?: ProvedReads) {
     this.#http = http;
     this.#trust = trust;
+    this.#proved = proved;
   }
 
   async batch(given: readonly Operation[], { table, requestId, signal }: WriteOptions): Promise<Commit> {
@@ -135,13 +140,14 @@ export class Writes {
           () => error,
         );
     });
-    await this.checkLedger(commit.ledgerId, signal);
+    await this.done(commit, signal);
     return commit;
   }
 
-  /** The write is done, so it does not fail because a further question about its ledger gets no answer. */
-  async checkLedger(ledgerId: string | undefined, signal?: AbortSignal): Promise<void> {
-    await this.#trust?.checkRelated(ledgerId, signal).catch((error) => {
+  /** Takes note of a write. It is done, so it does not fail because a further question about its ledger gets no answer. */
+  async done(written: Written, signal?: AbortSignal): Promise<void> {
+    await this.#proved?.wrote(written, signal);
+    await this.#trust?.checkRelated(written.ledgerId, signal).catch((error) => {
       if (error instanceof UnprovedError) {
         throw error;
       }
@@ -169,14 +175,19 @@ export class Writes {
     return this.#http.json({ path: "tables", signal }, (all) => all.list("tables").map((table) => this.#learn(table)));
   }
 
-  createTable(table: Table, signal?: AbortSignal): Promise<Table> {
+  createTable(table: Omit<Table, "proved"> & { proved?: boolean }, signal?: AbortSignal): Promise<Table> {
     return this.#send({ path: "tables", body: table, signal }, (created) => this.#learn(created));
+  }
+
+  setProved(name: string, proved: boolean, signal?: AbortSignal): Promise<Table> {
+    const call = { path: `tables/${encodeURIComponent(name)}`, body: { proved }, signal };
+    return this.#send(call, (altered) => this.#learn(altered));
   }
 
   #learn(fields: Fields): Table {
     const name = fields.text("name");
     const policy = fields.text("policy", /^(write-once|versioned)$/) as Table["policy"];
     this.#policies.set(name, policy);
-    return { name, policy, erasable: fields.all.erasable === true };
+    return { name, policy, erasable: fields.all.erasable === true, proved: fields.all.proved === true };
   }
 }

@@ -1,6 +1,7 @@
 // All tests run in one process, because they share the servers. Those without a server come first, while the servers start.
 
 import "./retries.js";
+import "./vectors.js";
 import "./calls.js";
 import "./transactions.js";
 import "./watch.js";
@@ -8,3 +9,4 @@ import "./lies.js";
 import "./manual.js";
 import "./fork.js";
 import "./shards.js";
+import "./proved.js";

@@ -24,4 +24,7 @@ export const kinds: ("put" | "delete")[] | undefined = history.data?.revisions.m
 const find = await client.GET("/api/v1/find", { params: { query: { where: "total > 100" } } });
 export const found: string | null | undefined = find.data?.entries[0].value;
 
+const state = await client.GET("/api/v1/state/scan", { params: { query: { prefix: "invoice", at_least: 2 } } });
+export const next: string | null | undefined = state.data?.next;
+
 export const note: string | undefined = (await client.GET("/api/v1/receipt/{key}", { params })).data?.checkpoint;

@@ -4,15 +4,11 @@ import { describe, test } from "node:test";
 import { BlockDb, LedgerConflictError } from "blockdb";
 import { FileCheckpointStore } from "blockdb/node";
 import { api, cluster, single } from "./servers.js";
-import { all, base64, Front, keysOf } from "./support.js";
+import { all, base64, Front, keyIn, keysOf } from "./support.js";
 
 const sha256 = (...parts: (string | Uint8Array)[]) =>
   parts.reduce((hash, part) => hash.update(part), createHash("sha256")).digest();
 const ledgerOf = (key: string) => key.split("+")[0].slice(-32);
-
-function keyIn(table: string, shard: number): string {
-  return String([..."abcdefghijklmnopqrstuvwxyz"].find((key) => sha256(`${table}\0${key}`)[1] % 2 === shard));
-}
 
 /** Writes one key in each shard, as one batch. */
 function writeBoth(db: BlockDb, table: string) {

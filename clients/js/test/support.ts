@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -104,6 +105,12 @@ export async function all<T>(items: AsyncIterable<T>, most = Infinity): Promise<
 
 export async function keysOf(entries: AsyncIterable<Entry>, most?: number): Promise<string> {
   return (await all(entries, most)).map((entry) => entry.keyText()).join(" ");
+}
+
+/** A key that belongs to this one of two shards. */
+export function keyIn(table: string, shard: number): string {
+  const shardOf = (key: string) => createHash("sha256").update(`${table}\0${key}`).digest()[1] % 2;
+  return String([..."abcdefghijklmnopqrstuvwxyz"].find((key) => shardOf(key) === shard));
 }
 
 /** A promise that the test resolves. */

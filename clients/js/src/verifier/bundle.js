@@ -1,7 +1,7 @@
 // Checks the bundle of a transaction with only the public keys, as docs/LEDGER.md specifies. The entry point is checkBundle.
 
 import { base64, equal, hex } from "./bytes.js";
-import { hashesOf, StrictJson } from "./json.js";
+import { hashesOf, mustHave, StrictJson } from "./json.js";
 import { checkParsed, parseEntry, receiptOf } from "./receipt.js";
 import { must, reading } from "./refused.js";
 import { leafHash, rangeRoot } from "./tree.js";
@@ -28,18 +28,6 @@ const PLAIN_COMMIT = '{"outcome":"committed"}';
  */
 export function isBundle(text) {
   return /^\s*\{\s*"bundle"/.test(text);
-}
-
-/**
- * @param {unknown} fields
- * @param {string[]} names
- * @returns {asserts fields is Map<string, unknown>}
- */
-function mustHave(fields, names) {
-  must(
-    fields instanceof Map && fields.size === names.length && [...fields.keys()].every((name, i) => name === names[i]),
-    `expected the fields ${names.join(", ")} in this order`,
-  );
 }
 
 /**

@@ -7,5 +7,6 @@ export { checkGrowth, checkSignatures, parseCheckpoint, parseGrowth, parseSigner
 export { checkReceipt, parseEntry } from "./receipt.js";
 export { Refused, Unreadable } from "./refused.js";
 export { keysIn, savedJson, savedText } from "./saved.js";
+export { checkState, isPresent } from "./state.js";
 export { growsInto } from "./tree.js";
 export { checkWitnesses, parsePolicy, uncheckedStamp } from "./witnesses.js";

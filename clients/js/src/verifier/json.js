@@ -149,3 +149,15 @@ export function numberOf(fields, name) {
   must(typeof number === "number" && number <= Number.MAX_SAFE_INTEGER, `${name} is not a number`);
   return number;
 }
+
+/**
+ * @param {unknown} fields
+ * @param {string[]} names
+ * @returns {asserts fields is Map<string, unknown>}
+ */
+export function mustHave(fields, names) {
+  must(
+    fields instanceof Map && fields.size === names.length && [...fields.keys()].every((name, i) => name === names[i]),
+    `expected the fields ${names.join(", ")} in this order`,
+  );
+}

@@ -88,6 +88,26 @@ export function parseEntry(bytes) {
   return entry;
 }
 
+/**
+ * Checks a value against its entry. A value may be withheld together with its salt.
+ *
+ * @param {Entry} entry
+ * @param {Uint8Array | null} value
+ * @param {Uint8Array | null} salt
+ */
+export async function mustBeValueOf(entry, value, salt) {
+  must((value === null) === (salt === null), "the value came without its salt, or the salt without its value");
+  if (value !== null && salt !== null) {
+    must(!entry.deleted, "a delete has no value");
+    must(
+      salt.length === entry.saltLength &&
+        value.length === entry.valueLength &&
+        equal(await sha256(salt, value), entry.valueDigest),
+      "the value is not the one that was written",
+    );
+  }
+}
+
 /** @param {Map<string, unknown>} fields the JSON object of a receipt */
 export function receiptOf(fields) {
   const missing = FIELDS.filter((name) => !fields.has(name));
@@ -159,16 +179,7 @@ export async function checkParsed(receipt, signers, threshold) {
   must(entry.table === receipt.table && equal(entry.key, receipt.key), "table or key are not those of the entry");
 
   const { value, salt } = receipt;
-  must((value === null) === (salt === null), "the value came without its salt, or the salt without its value");
-  if (value !== null && salt !== null) {
-    must(!entry.deleted, "a delete has no value");
-    must(
-      salt.length === entry.saltLength &&
-        value.length === entry.valueLength &&
-        equal(await sha256(salt, value), entry.valueDigest),
-      "the value is not the one that was written",
-    );
-  }
+  await mustBeValueOf(entry, value, salt);
   must(
     await leadsTo(header.entriesRoot, await leafHash(receipt.entry), receipt.index, header.entries, receipt.entryPath),
     "the entry is not in the block",

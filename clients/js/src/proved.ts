@@ -1,0 +1,189 @@
+import { type Bytes, compare, toKey } from "./codec.js";
+import { Entry } from "./entry.js";
+import { UnprovedError } from "./errors.js";
+import { type Call, keyRoute } from "./http.js";
+import { type At, type GetOptions, type ListOptions, type Range, rangeOf, type ScanOptions } from "./reads.js";
+import type { Trust } from "./trust.js";
+import { shardOf } from "./verifier/layout.js";
+import { isAboutOneKey, isPresent, type ProvedPage, positionsOf, type Question } from "./verifier/state.js";
+
+/** Asks for the newest revision of the key `get`, for the revisions of the key `history`, or else for a list. */
+export interface ProofOptions extends Omit<ListOptions & GetOptions, "verify">, Range {
+  get?: Bytes;
+  history?: Bytes;
+}
+
+/** Where a write is, as its answer says. A transaction may also have written to other shards. */
+export interface Written {
+  ledgerId: string;
+  height: number;
+  transactionId?: string;
+}
+
+/** A page as the server has sent it, and what it proves. */
+type Page = ProvedPage & { json: string };
+
+/** With so many transactions whose blocks are not known yet, a write asks for them instead of the next read. */
+const TRANSACTIONS_MAX = 100;
+
+/** The reads that are proved by proofs of state, and what they must know of the client's own writes. */
+export class ProvedReads {
+  readonly #trust: Trust;
+  /** For each ledger, the number of blocks after the newest write. */
+  readonly #blocks = new Map<string, number>();
+  /** The transactions whose blocks in other shards are not yet in `#blocks`. */
+  readonly #transactions = new Set<string>();
+
+  constructor(trust: Trust) {
+    this.#trust = trust;
+  }
+
+  /** Makes later reads at least as new as a write. The write is done, so this does not fail. */
+  async wrote({ ledgerId, height, transactionId }: Written, signal?: AbortSignal): Promise<void> {
+    this.#raise(ledgerId, height);
+    if (transactionId !== undefined && this.#transactions.add(transactionId).size % TRANSACTIONS_MAX === 0) {
+      await this.#locateTransactions(signal).catch(() => {});
+    }
+  }
+
+  #raise(ledgerId: string, height: number): void {
+    this.#blocks.set(ledgerId, Math.max(this.#blocks.get(ledgerId) ?? 0, height + 1));
+  }
+
+  /** Only the bundle of a transaction names its block in each shard. */
+  async #locateTransactions(signal?: AbortSignal): Promise<void> {
+    const sharded = (await this.#trust.ledgerIds(signal)).length > 1;
+    for (const id of [...this.#transactions]) {
+      for (const { ledgerId, height } of sharded ? (await this.#trust.bundle(id, signal)).writes : []) {
+        this.#raise(ledgerId, height);
+      }
+      this.#transactions.delete(id);
+    }
+  }
+
+  async get(key: Bytes, options: GetOptions): Promise<Entry | undefined> {
+    let newest: Entry | undefined;
+    for await (const entry of this.#entries({ ...options, kind: "key", key: toKey(key) })) {
+      newest = entry;
+    }
+    if (!newest || !isPresent(newest)) {
+      return undefined;
+    }
+    if (newest.value === null) {
+      const why = "it was erased, or the caller may not read it";
+      throw new UnprovedError(
+        `entry ${newest.sequence} is proved, but its value is withheld: ${why}`,
+        newest.proof?.state,
+      );
+    }
+    return newest;
+  }
+
+  history(key: Bytes, options: ListOptions): AsyncGenerator<Entry, void> {
+    return this.#entries({ ...options, kind: "history", key: toKey(key) });
+  }
+
+  async *scan(options: ScanOptions): AsyncGenerator<Entry, void> {
+    if (options.reverse) {
+      throw new TypeError("a proved list cannot be reversed: reverse it yourself, or pass verify: false");
+    }
+    const { fits } = rangeOf(options);
+    const now = Date.now() * 1000;
+    for await (const entry of this.#entries({ ...options, ...listOf(options) })) {
+      if (isPresent(entry, now) && fits(entry)) {
+        yield entry;
+      }
+    }
+  }
+
+  async proof(options: ProofOptions): Promise<string> {
+    const { get, history, prefix, from, to } = options;
+    if ([get, history, prefix, from ?? to].filter((given) => given !== undefined).length > 1) {
+      throw new TypeError("a proof answers one question: give get, history, prefix, or from and to");
+    }
+    const key = get ?? history;
+    const about = key === undefined ? listOf(options) : ({ kind: get ? "key" : "history", key: toKey(key) } as const);
+    let text = "";
+    for (const pages of await this.#answers({ ...options, ...about })) {
+      for await (const { json } of pages) {
+        text += `${json.trim()}\n`;
+      }
+    }
+    return text;
+  }
+
+  /** The revisions of all shards, merged by their keys. */
+  async *#entries(asked: Asked): AsyncGenerator<Entry, void> {
+    const shards = (await this.#answers(asked)).map((pages) => entriesIn(pages, asked.table ?? "default"));
+    const heads = await Promise.all(shards.map(async (entries) => (await entries.next()).value));
+    for (;;) {
+      const [least] = heads.flatMap((head) => head || []).sort((one, other) => compare(one.key, other.key));
+      if (!least) {
+        return;
+      }
+      const shard = heads.indexOf(least);
+      yield least;
+      heads[shard] = (await shards[shard].next()).value;
+    }
+  }
+
+  /** The pages of each shard that has a part of the answer. */
+  async #answers({ table = "default", kind, key, end, at, pageSize, signal }: Asked): Promise<AsyncGenerator<Page>[]> {
+    const question: Question = { table, kind, key, end };
+    await positionsOf(question);
+    const ids = await this.#trust.ledgerIds(signal);
+    const shards = isAboutOneKey(question) ? [await shardOf(table, key, ids.length)] : [...ids.keys()];
+    if (at !== undefined) {
+      const heights = heightsOf(at, ids.length, shards.length);
+      return shards.map((shard) => this.#pages(shard, { ...question, at: heights[shard] + 1 }, { pageSize, signal }));
+    }
+    await this.#locateTransactions(signal);
+    return shards.map((shard) =>
+      this.#pages(shard, { ...question, atLeast: this.#blocks.get(ids[shard]) }, { pageSize, signal }),
+    );
+  }
+
+  async *#pages(shard: number, question: Question, { pageSize, signal }: ListOptions): AsyncGenerator<Page> {
+    let page: Page | undefined;
+    do {
+      page = await this.#trust.state(shard, { ...pageCall(question, page, pageSize), signal }, question, page);
+      yield page;
+    } while (page.next);
+  }
+}
+
+type Asked = Pick<Question, "kind" | "key" | "end"> & ListOptions & GetOptions;
+
+/** The question of a scan. A scan with both a prefix and bounds proves the whole prefix. */
+function listOf(range: Range): Pick<Question, "kind" | "key" | "end"> {
+  const { prefix, from = new Uint8Array(), to } = rangeOf(range).bounds;
+  return prefix ? { kind: "prefix", key: prefix.slice() } : { kind: "range", key: from.slice(), end: to?.slice() };
+}
+
+/** The height that `at` names for each shard. */
+function heightsOf(at: At, shards: number, asked: number): number[] {
+  const given = typeof at !== "object" && /^\d{1,15}(\.\d{1,15})*$/.test(String(at)) ? String(at).split(".") : [];
+  if (given.length !== shards && !(given.length === 1 && asked === 1)) {
+    const expected = asked === 1 ? "a height" : `a cut with a height for each of the ${shards} shards, such as "12.40"`;
+    throw new TypeError(`in a proved read, at must be ${expected}, but is ${at}`);
+  }
+  return Array.from({ length: shards }, (_, shard) => Number(given[shard] ?? given[0]));
+}
+
+function pageCall({ table, kind, key, end, at }: Question, previous?: Page, limit?: number): Call {
+  const place = { at: previous?.at ?? at, cursor: previous?.next ?? undefined };
+  if (isAboutOneKey({ kind })) {
+    return keyRoute(`state/${kind}`, table, key, kind === "key" ? place : { ...place, limit });
+  }
+  const bounds = kind === "prefix" ? { prefix: key } : { from: key, to: end };
+  return { path: "state/scan", query: { table, encoding: "base64", ...bounds, ...place, limit } };
+}
+
+async function* entriesIn(pages: AsyncGenerator<Page>, table: string): AsyncGenerator<Entry, void> {
+  for await (const { revisions, ledgerId, json, signed } of pages) {
+    const proof = { state: json, signers: signed };
+    for (const revision of revisions) {
+      yield new Entry({ ...revision, table, ledgerId, expiresAt: revision.expiresAt || undefined, proof });
+    }
+  }
+}

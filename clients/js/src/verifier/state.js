@@ -1,0 +1,249 @@
+// Checks a proof of state with only the public keys, as docs/LEDGER.md specifies. The entry point is checkState.
+
+import { base64, equal, hex, numberAt, utf8 } from "./bytes.js";
+import { ledgerOf } from "./checkpoint.js";
+import { mustHave, StrictJson } from "./json.js";
+import { shardOf } from "./layout.js";
+import { checkParsed, mustBeValueOf, parseEntry, receiptOf } from "./receipt.js";
+import { must, reading } from "./refused.js";
+import {
+  binaryOf,
+  bytesOf,
+  ESCAPED_MAX,
+  escaped,
+  isLabelAnd,
+  labelOf,
+  PLACE_LENGTH,
+  searchRuns,
+  TOP,
+} from "./search.js";
+import { leafHash } from "./tree.js";
+
+/**
+ * What a proof must answer. It comes from the caller, never from the proof.
+ *
+ * @typedef {object} Question
+ * @property {string} table
+ * @property {"key" | "history" | "prefix" | "range"} kind
+ * @property {Uint8Array} key the key, the prefix, or the first key of the range
+ * @property {Uint8Array} [end] the key before which a range ends
+ * @property {number} [at] the state after so many blocks, which is a height plus one. Default: all that the signers confirm
+ * @property {number} [atLeast] refuses a state after fewer blocks
+ */
+
+/**
+ * @typedef {import("./receipt.js").Key} Key
+ * @typedef {ReturnType<typeof parsePage>} Page
+ * @typedef {Awaited<ReturnType<typeof checkRevision>>} Revision
+ */
+
+/**
+ * What one page proves.
+ *
+ * @typedef {object} ProvedPage
+ * @property {Revision[]} revisions also deletions and expired values
+ * @property {Uint8Array | null} next where the next page begins; null for the last one of its ledger
+ * @property {number} at the page shows the state after so many blocks
+ * @property {number} rootBlocks the root covers so many blocks. Later ones rest on the signatures alone
+ * @property {string} ledgerId
+ * @property {number} shard
+ * @property {number} shards
+ * @property {number} signed how many of the signers have signed
+ * @property {import("./checkpoint.js").Checkpoint} checkpoint
+ */
+
+const NUMBER = "(0|[1-9][0-9]{0,15})";
+const ROOT_VALUE = new RegExp(
+  `^\\{"version":1,"blocks":${NUMBER},"entries":${NUMBER},"shard":${NUMBER},"shards":${NUMBER},"root":"([0-9a-f]{64})"\\}$`,
+);
+const CONFIRMED = new RegExp(`^(?:[^\\n]+\\n){3}state ${NUMBER} ${NUMBER}\\n$`);
+
+/** @param {Pick<Question, "kind">} question */
+export const isAboutOneKey = ({ kind }) => kind === "key" || kind === "history";
+
+/**
+ * Whether a revision gives its key a value. Otherwise the key is absent, if this is its newest revision.
+ *
+ * @param {{deleted: boolean, expiresAt?: number}} revision
+ * @param {number} [now] in microseconds since the Unix epoch
+ */
+export const isPresent = ({ deleted, expiresAt }, now = Date.now() * 1000) =>
+  !deleted && (!expiresAt || expiresAt > now);
+
+/**
+ * The positions that a question is about. Throws a TypeError if no proof can answer it.
+ *
+ * @param {Question} question
+ */
+export async function positionsOf({ kind, key, end, at = 0, atLeast = 0 }) {
+  if (![at, atLeast].every((blocks) => Number.isSafeInteger(blocks) && blocks >= 0)) {
+    throw new TypeError(`at and atLeast must be numbers of blocks, but are ${at} and ${atLeast}`);
+  }
+  if (!["key", "history", "prefix", "range"].includes(kind) || !ArrayBuffer.isView(key)) {
+    throw new TypeError('a question needs the kind "key", "history", "prefix" or "range", and a Uint8Array as its key');
+  }
+  /** @param {Uint8Array} bytes */
+  const bound = (bytes) => {
+    if (escaped(bytes).length > ESCAPED_MAX) {
+      const rule = `a prefix or bound of a proved list has at most ${ESCAPED_MAX} bytes, where a zero byte counts twice`;
+      throw new TypeError(`${rule}; this one has ${bytes.length}: use a shorter one`);
+    }
+    return escaped(bytes);
+  };
+  const low = isAboutOneKey({ kind }) ? await labelOf(key) : bound(key);
+  return { low, high: kind !== "range" ? low + TOP : end ? bound(end) : TOP };
+}
+
+/**
+ * Parses one page. It proves nothing.
+ *
+ * @param {string} text
+ */
+export function parsePage(text) {
+  const fields = new StrictJson(text).whole();
+  must(fields.get("state") === 1, "it is not a proof of state in a version that this verifier knows");
+  mustHave(fields, ["state", "receipt", "next", "runs", "entries"]);
+  const [receipt, runs, entries] = [fields.get("receipt"), fields.get("runs"), fields.get("entries")];
+  must(
+    receipt instanceof Map && Array.isArray(runs) && Array.isArray(entries),
+    "it lacks its receipt, runs or entries",
+  );
+  /** @type {(from: Map<string, unknown>, name: string) => Uint8Array | null} */
+  const orNull = (from, name) => (from.get(name) === null ? null : base64(from.get(name), name));
+  return {
+    receipt: receiptOf(receipt),
+    next: orNull(fields, "next"),
+    runs: runs.map((run) => base64(run, "a run")),
+    entries: entries.map((item) => {
+      mustHave(item, ["entry", "value", "salt"]);
+      return { data: base64(item.get("entry"), "entry"), value: orNull(item, "value"), salt: orNull(item, "salt") };
+    }),
+  };
+}
+
+/**
+ * The root in a proved receipt, and the number of blocks for which the signers confirm it.
+ *
+ * @param {import("./receipt.js").Proved} stated
+ * @param {string} table
+ */
+function confirmedRoot({ table: home, key, value, sequence, checkpoint }, table) {
+  must(
+    home === "_state" && equal(key, new TextEncoder().encode(table)) && value !== null,
+    `the receipt does not show a root of table ${table}`,
+  );
+  const root = ROOT_VALUE.exec(utf8(value, "the root"));
+  must(root, "the value in the receipt is not a root in a version that this verifier knows");
+  const numbers = root.slice(1, 5).map(Number);
+  const [rootBlocks, , shard, shards] = numbers;
+  must(numbers.every(Number.isSafeInteger) && shard < shards, "a number in the root is out of range");
+  const line = CONFIRMED.exec(checkpoint.text);
+  must(line && Number(line[1]) === sequence, "the signers have not confirmed this root");
+  const confirmed = Number(line[2]);
+  must(
+    rootBlocks <= confirmed && confirmed <= checkpoint.size,
+    `the signers confirm ${confirmed} blocks, expected ${rootBlocks} to ${checkpoint.size}`,
+  );
+  return { hash: root[5], rootBlocks, shard, shards, confirmed };
+}
+
+/**
+ * @param {Page["entries"][number]} shown
+ * @param {[string, Uint8Array]} record its position and the hash of its entry
+ * @param {string} table
+ */
+async function checkRevision({ data, value, salt }, [position, entryHash], table) {
+  const place = bytesOf(position.slice(-PLACE_LENGTH));
+  const [height, sequence] = [numberAt(place, 0, 8), numberAt(place, 8, 8)];
+  const entry = parseEntry(data);
+  must(
+    equal(await leafHash(data), entryHash) &&
+      entry.table === table &&
+      (await labelOf(entry.key)) === position.slice(0, -PLACE_LENGTH),
+    `an entry is not the one that the root has at sequence ${sequence}`,
+  );
+  await mustBeValueOf(entry, value, salt);
+  const { key, deleted, author, expiresAt } = entry;
+  return { key: key.slice(), value, deleted, author, expiresAt, height, sequence };
+}
+
+/**
+ * Checks one page of a ledger. The answer is whole only with all pages, and for a list with all shards.
+ *
+ * @param {Page} page
+ * @param {Question} question
+ * @param {ProvedPage | undefined} previous the page before it in the same ledger
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ * @returns {Promise<ProvedPage>}
+ */
+export async function checkPage({ receipt, next, runs, entries }, question, previous, signers, threshold) {
+  const { table, key, kind, atLeast = 0 } = question;
+  const asked = await positionsOf(question);
+  const stated = await checkParsed(receipt, signers, threshold);
+  const { hash, rootBlocks, shard, shards, confirmed } = confirmedRoot(stated, table);
+  const at = previous?.at ?? question.at ?? confirmed;
+  must(
+    atLeast <= at && at <= confirmed,
+    `it is too old: it shows the state after ${Math.min(at, confirmed)} blocks, but ${Math.max(at, atLeast)} are needed`,
+  );
+  must(
+    !isAboutOneKey(question) || (await shardOf(table, key, shards)) === shard,
+    `it comes from shard ${shard}, and the key belongs to another one`,
+  );
+  must(previous?.next !== null, "a page follows the last one of its ledger");
+  must(!previous || (previous.shard === shard && previous.shards === shards), "its pages name different shards");
+
+  const history = kind === "history";
+  const low = previous?.next ? binaryOf(previous.next) : asked.low;
+  const high = next ? binaryOf(next) : asked.high;
+  must(
+    !next || (low < high && high < asked.high && isLabelAnd(high, history ? PLACE_LENGTH : 0)),
+    "no page of this question can end where this one does",
+  );
+  const { root, found } = await searchRuns(runs, { low, high, at, history });
+  must(
+    hex(root) === hash,
+    "the runs do not lead to the signed root: the proof answers another question, or was changed",
+  );
+  must(
+    found.length === entries.length,
+    `the search finds ${found.length} entries, but the proof has ${entries.length}`,
+  );
+  const revisions = await Promise.all(found.map((record, i) => checkRevision(entries[i], record, table)));
+  const { header, signed, checkpoint } = stated;
+  return { revisions, next, at, rootBlocks, ledgerId: header.ledgerId, shard, shards, signed, checkpoint };
+}
+
+/**
+ * Checks that a proof of state is the whole answer to a question. Returns what its pages prove, or throws Refused.
+ *
+ * @param {string} text one page on each line
+ * @param {Question} question
+ * @param {Key[][]} signers the result of parseSigners. All keys must belong to one database
+ * @param {number} threshold how many of the signers must have signed, in each ledger
+ * @returns {Promise<ProvedPage[]>}
+ */
+export async function checkState(text, question, signers, threshold) {
+  const pages = [];
+  /** @type {Map<string, ProvedPage>} */
+  const lastPages = new Map();
+  for (const line of text.split("\n").filter((one) => one.trim() !== "")) {
+    const page = reading(() => parsePage(line));
+    const ledger = ledgerOf(page.receipt.checkpoint.origin);
+    const proved = await checkPage(page, question, lastPages.get(ledger), signers, threshold);
+    lastPages.set(ledger, proved);
+    pages.push(proved);
+  }
+  const ends = [...lastPages.values()];
+  must(ends.length > 0, "there is no page");
+  for (const { next, ledgerId, shard, shards } of ends) {
+    must(next === null, `the last pages of ledger ${ledgerId} are missing`);
+    must(
+      shards === ends[0].shards && ends.filter((other) => other.shard === shard).length === 1,
+      "the ledgers are not the shards of one database",
+    );
+    must(isAboutOneKey(question) || ends.length === shards, `the list has pages of ${ends.length} of ${shards} shards`);
+  }
+  return pages;
+}

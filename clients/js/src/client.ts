@@ -1,5 +1,6 @@
 import { type Bytes, toKey } from "./codec.js";
 import type { Change, Entry } from "./entry.js";
+import { messageOf } from "./errors.js";
 import { type CallOptions, Http, type HttpOptions } from "./http.js";
 import { type ProofOptions, ProvedReads } from "./proved.js";
 import {
@@ -14,6 +15,7 @@ import {
 } from "./reads.js";
 import { type Transaction, type TransactOptions, transact } from "./transaction.js";
 import { type Bundle, type Checkpoint, Trust, type TrustOptions } from "./trust.js";
+import { parsePolicy } from "./verifier/witnesses.js";
 import { type WatchOptions, watch } from "./watch.js";
 import {
   type Commit,
@@ -140,12 +142,23 @@ export class BlockDb {
     return watch(this.#http, this.#reads, options);
   }
 
-  /** The proved entry of a key with this sequence, or its newest one. It may be a deletion, or have expired. Needs keys. */
+  /**
+   * The proved entry of a key with this sequence, or its newest one. It may be a deletion, or have expired. Needs keys.
+   * `witnesses` is the text of a policy, whose witnesses must have cosigned the receipt.
+   */
   async receipt(
     key: Bytes,
-    options: { table?: string; sequence?: number } & CallOptions = {},
+    options: { table?: string; sequence?: number; witnesses?: string } & CallOptions = {},
   ): Promise<Entry | undefined> {
-    return this.#reads.trust().entry(options.table ?? "default", toKey(key), options.sequence, options.signal);
+    const { table = "default", sequence, witnesses = "", signal } = options;
+    // A policy that is undefined by mistake must not switch the demand off.
+    const policy =
+      "witnesses" in options
+        ? await parsePolicy(witnesses).catch((error) => {
+            throw new TypeError(`the option witnesses is wrong: ${messageOf(error)}`);
+          })
+        : undefined;
+    return this.#reads.trust().entry(table, toKey(key), sequence, signal, policy);
   }
 
   /** A whole proof of state, after checking it, as `check-state` and `checkState` read it. Needs the mode `proved`. */

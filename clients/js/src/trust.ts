@@ -27,6 +27,7 @@ import { checkParsed, parseReceipt, type Receipt } from "./verifier/receipt.js";
 import { Refused } from "./verifier/refused.js";
 import { keysIn } from "./verifier/saved.js";
 import { checkPage, type ProvedPage, parsePage, type Question } from "./verifier/state.js";
+import { checkWitnesses, type Policy } from "./verifier/witnesses.js";
 
 /** Keeps the newest trusted checkpoint of each ledger, as the text of its signed note. */
 export interface CheckpointStore {
@@ -202,12 +203,22 @@ export class Trust {
   }
 
   /** Proves the entry of a key with this sequence, or its newest one. Undefined if the server says that there is none. */
-  async entry(table: string, key: Uint8Array, sequence?: number, signal?: AbortSignal): Promise<Entry | undefined> {
+  async entry(
+    table: string,
+    key: Uint8Array,
+    sequence?: number,
+    signal?: AbortSignal,
+    witnesses?: Policy,
+  ): Promise<Entry | undefined> {
     const { ids, signers } = await this.#ledgers(signal);
     const ledger = ids[table.startsWith("_") ? 0 : await shardOf(table, key, ids.length)];
     const prove = async (cosigned: boolean) => {
-      const before = await this.#remembered(ledger);
-      const call = { ...keyRoute("receipt", table, key, { sequence, cosigned }), signal };
+      // Witnesses cosign only from time to time, so their checkpoint may be older than the remembered one.
+      const before = witnesses ? undefined : await this.#remembered(ledger);
+      const call = {
+        ...keyRoute("receipt", table, key, { sequence, cosigned, witnessed: Boolean(witnesses) }),
+        signal,
+      };
       const served = await this.#fetch(call).catch(absentIf("NotFound"));
       if (!served) {
         // A server that was rewound has lost keys. That does not pass for absence, unless it also lies about its checkpoint.
@@ -217,6 +228,9 @@ export class Trust {
       const { receipt, text } = served;
       if (receipt.table !== table || !equal(receipt.key, key) || (sequence ?? receipt.sequence) !== receipt.sequence) {
         throw new UnprovedError("the receipt is for another entry than the one that was asked for", text);
+      }
+      if (witnesses) {
+        await proving(checkWitnesses(receipt.checkpoint, witnesses), text);
       }
       return this.#check(served, ledger, signers, before, signal);
     };
@@ -315,8 +329,8 @@ export class Trust {
       const [json, page] = await this.#http.send({ ...call, query }, (text) => [text, parsePage(text)] as const);
       const { checkpoint } = page.receipt;
       await this.#checkSigned(checkpoint, ledger, signers, json);
-      if (before && checkpoint.size < before.size) {
-        // This throws, and says whether the server lags or has another history.
+      if (before && checkpoint.size <= before.size) {
+        // A server that lags or has another history is named so, before its answer is only found too old.
         await this.#advance(checkpoint, signers, before, signal);
       }
       const atLeast = Math.max(question.atLeast ?? 0, before?.size ?? 0);

@@ -1,6 +1,7 @@
 // A proxy without the private key changes the answers of a real server.
 
 import assert from "node:assert/strict";
+import { createHash, generateKeyPairSync, sign } from "node:crypto";
 import { readdir, utimes, writeFile } from "node:fs/promises";
 import { describe, type TestContext, test } from "node:test";
 import { BlockDb, StaleCheckpointError, UnprovedError } from "blockdb";
@@ -41,6 +42,26 @@ describe("lies", { timeout: 120_000 }, () => {
       await assert.rejects(db.checkpoints(), { name: "MalformedAnswerError" });
     }
     assert.equal(await checkpoints.load(ledgerId), before);
+  });
+
+  test("a receipt must have the cosignature that is demanded, and may then be older", async (t) => {
+    const { db, front, honest } = await behindProxy(t);
+    await honest.put("witnessed", "v");
+    const receipt = JSON.parse(String((await db.get("witnessed"))?.proof?.receipt));
+    await honest.put("after the witness", "v");
+    await db.checkpoints();
+    const { publicKey, privateKey } = generateKeyPairSync("ed25519");
+    const typed = Buffer.concat([Buffer.of(4), publicKey.export({ type: "spki", format: "der" }).subarray(-32)]);
+    const id = createHash("sha256").update("notary\n").update(typed).digest().subarray(0, 4);
+    const witnesses = `notary+${id.toString("hex")}+${base64(typed)}`;
+    front.on("witnessed=true", () => ({ status: 200, body: JSON.stringify(receipt) }));
+
+    await assert.rejects(db.receipt("witnessed", { witnesses }), { name: "UnprovedError", message: /missing: notary/ });
+    const text = `cosignature/v1\ntime 0\n${receipt.checkpoint.split("\n\n")[0]}\n`;
+    const line = Buffer.concat([id, Buffer.alloc(8), sign(null, Buffer.from(text), privateKey)]);
+    receipt.checkpoint += `— notary ${base64(line)}\n`;
+    assert.equal((await db.receipt("witnessed", { witnesses }))?.text(), "v");
+    await assert.rejects(db.receipt("witnessed", { witnesses: undefined }), TypeError);
   });
 
   test("a valid receipt must answer the question", async (t) => {

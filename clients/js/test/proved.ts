@@ -133,7 +133,8 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
     await assert.rejects(list(2), unproved(/no page of this question/));
     // A receipt in place of the proof.
     redirect(front, "state/key", "receipt");
-    await assert.rejects(db.get("a", { table }), { name: "MalformedAnswerError" });
+    const impatient = new BlockDb(front.url, { keys, proved: true, retryFor: 0 });
+    await assert.rejects(impatient.get("a", { table }), { name: "MalformedAnswerError" });
   });
 
   for (const [how, write] of Object.entries({
@@ -158,7 +159,10 @@ describe("proved reads", { timeout: 240_000, concurrency: true }, () => {
   }
 
   test("a proof from another history is refused", async (t) => {
-    const [{ url, keys }, copy] = [await single, await fork];
+    const [{ url, keys: first }, copy] = [await single, await fork];
+    // Another test rotates the key of the copy.
+    const now = await api(copy.url, "ledger/keys", undefined, `Bearer ${copy.token}`);
+    const keys = [...new Set(keysIn(`${first}\n${now}`).flat())];
     const table = "forked";
     const other = new BlockDb(copy.url, { keys, token: copy.token, proved: true });
     await fill(other, table, "a");

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import { describe, test } from "node:test";
 import { checkState, parseSigners, Refused } from "blockdb/verifier";
 import { base64 } from "./support.js";
 
 const file = `${process.env.BLOCKDB_SOURCES}/blockdb-storage/src/test/resources/vectors/state-v1.json`;
-const { vkeys, answers } = JSON.parse(await readFile(file, "utf8"));
-const signers = await parseSigners(vkeys.map((key: string) => [key]));
+const { vkeys, answers } = JSON.parse(readFileSync(file, "utf8"));
+const signers = parseSigners(vkeys.map((key: string) => [key]));
 
 describe("the vectors of proofs of state", () => {
-  const check = ({ question: { table, kind, key, end, at, at_least }, pages }: typeof answers, more = {}) => {
+  const check = async ({ question: { table, kind, key, end, at, at_least }, pages }: typeof answers, more = {}) => {
     const bounds = { key: Buffer.from(key, "base64"), end: end === null ? undefined : Buffer.from(end, "base64") };
     const question = { table, kind, ...bounds, at: at ?? undefined, atLeast: at_least, ...more };
-    return checkState(pages.join("\n"), question, signers, 1);
+    return checkState(pages.join("\n"), question, await signers, 1);
   };
 
   test("each true answer is accepted, and each lie is refused", async () => {

@@ -20,14 +20,15 @@ import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
 import io.blockdb.service.ErrorCode;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -40,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 final class TrustedDatabase {
+    /** A proved read fetches the bundles of at most so many transactions. */
+    private static final int SPANNING_MAX = 100;
+
     private final Keyring given;
     private final CheckpointStore store;
     private final ServedProofs server;
@@ -52,8 +56,8 @@ final class TrustedDatabase {
     /** For each ledger, the number of blocks after this client's newest write. */
     private final Map<LedgerId, Long> written = new ConcurrentHashMap<>();
 
-    /** The last transaction over several shards, until {@link #written} has the blocks of its parts. */
-    private final AtomicReference<@Nullable String> spanning = new AtomicReference<>();
+    /** The newest transactions, oldest first, until {@link #written} has the blocks of their parts. Guards itself. */
+    private final Deque<String> spanning = new ArrayDeque<>();
 
     /** @param layout null if there is one ledger */
     private record Ledgers(Keyring keys, @Nullable ShardLayout layout) {
@@ -269,7 +273,12 @@ final class TrustedDatabase {
     void wrote(Commit commit) {
         written.merge(commit.ledgerId(), commit.height() + 1, Math::max);
         if (commit.transaction() != null) {
-            spanning.set(commit.transaction());
+            synchronized (spanning) {
+                if (spanning.size() == SPANNING_MAX) {
+                    spanning.removeFirst();
+                }
+                spanning.addLast(commit.transaction());
+            }
         }
     }
 
@@ -283,13 +292,8 @@ final class TrustedDatabase {
         if (question.at().isPresent()) {
             return new StatePages(question, ledgers().keys());
         }
-        String transaction = spanning.get();
-        if (transaction != null && all().size() > 1) {
-            for (ProvedTransaction.Part part :
-                    bundle(transaction, Demands.NONE).transaction().parts()) {
-                written.merge(part.ledger(), part.outcome().height() + 1, Math::max);
-            }
-            spanning.compareAndSet(transaction, null);
+        if (all().size() > 1) {
+            learnBlocksOfParts();
         }
         Map<LedgerId, Long> seen = new HashMap<>(written);
         for (LedgerId id : ledgersOf(question)) {
@@ -299,6 +303,23 @@ final class TrustedDatabase {
         return new StatePages(
                 id -> question.atLeast(Math.max(question.atLeast(), seen.getOrDefault(id, 0L))),
                 ledgers().keys());
+    }
+
+    /** A commit names only the block of its home shard. Its bundle names the others. */
+    private void learnBlocksOfParts() {
+        List<String> transactions;
+        synchronized (spanning) {
+            transactions = List.copyOf(spanning);
+        }
+        for (String id : transactions) {
+            for (ProvedTransaction.Part part :
+                    bundle(id, Demands.NONE).transaction().parts()) {
+                written.merge(part.ledger(), part.outcome().height() + 1, Math::max);
+            }
+            synchronized (spanning) {
+                spanning.remove(id);
+            }
+        }
     }
 
     /** Fetches and checks the next page of a ledger. */

@@ -13,6 +13,7 @@ import io.blockdb.db.Options;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.SigningKey;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
@@ -120,6 +121,28 @@ class ShardedClientTest {
 
     private Commit writeBoth(String table) {
         return client.write(new Batch().put(key(table, 1), "{\"n\":1}").put(key(table, 0), "{\"n\":0}"));
+    }
+
+    @Test
+    void provesTheStateOfAllShardsWithTheConfirmationOfBothMembers() throws Exception {
+        client.createTable(new Table("whole", Table.Policy.VERSIONED, false));
+        client.setProved("whole", true);
+        writeBoth("whole");
+        List<ProvedPage> pages = new ArrayList<>();
+        client.proved()
+                .pages(StateQuestion.prefix(TableName.of("whole"), new byte[0]))
+                .forEach(pages::add);
+        assertEquals(
+                List.of(1, 1),
+                pages.stream().map(page -> page.state().revisions().size()).toList());
+        assertEquals(3, pages.get(1).state().checkpoint().note().split("—", -1).length);
+
+        // Shard 0 truly lacks the key of shard 1.
+        Front.Reply other = Front.Reply.json(200, pages.get(0).proof().toJson());
+        front.doing((request, self) -> request.path().contains("/state/") ? other : self.passOn(request));
+        assertThrows(UnprovedException.class, () -> client.proved().get(key("whole", 1)));
+        assertThrows(
+                UnprovedException.class, () -> client.proved().scan("whole", "").forEach(revision -> {}));
     }
 
     @Test

@@ -32,9 +32,11 @@ public record StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> r
     public record Entry(byte[] leaf, byte @Nullable [] value, byte @Nullable [] salt) {}
 
     /** Copies the lists. */
-    public StateProof {
-        runs = List.copyOf(runs);
-        entries = List.copyOf(entries);
+    public StateProof(Receipt receipt, byte @Nullable [] next, List<byte[]> runs, List<Entry> entries) {
+        this.receipt = receipt;
+        this.next = next;
+        this.runs = List.copyOf(runs);
+        this.entries = List.copyOf(entries);
     }
 
     /** Whether JSON begins as a proof of state does. No receipt or bundle begins so. */

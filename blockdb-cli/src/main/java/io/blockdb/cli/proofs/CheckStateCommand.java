@@ -106,7 +106,7 @@ public final class CheckStateCommand extends BaseCommand {
             throw ProofFile.unreadable(file.toString(), "a proof of state", e);
         } catch (ProofException e) {
             messages().line(messages().style().bad("✗") + " The proof is not valid for this question");
-            messages().line("  " + Text.printable(e.getMessage()));
+            messages().line("  " + Text.printable(e.step() + ": " + e.reason()));
             return ExitCode.NO;
         }
         String ledgers = ends.stream()

@@ -7,6 +7,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.proofs.ProvedRead;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
@@ -87,7 +88,13 @@ final class TableCreateCommand extends BaseCommand {
         }
         List<Operation> definitions = TableDefinitions.create(
                 new Operation.CreateTable(table, chosen, erasable), retention.keep(), retention.eraseAfter(), proved);
-        Commit commit = database().writing(db -> db.define(definitions));
+        Commit commit = database().writing(db -> {
+            Commit created = db.define(definitions);
+            if (proved) {
+                ProvedRead.prepare(session(), db, table);
+            }
+            return created;
+        });
         String sentence = commit.existing() ? "Table %s already exists" : "Successfully created table %s";
         TableChange.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;

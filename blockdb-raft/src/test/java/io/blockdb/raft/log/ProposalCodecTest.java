@@ -25,6 +25,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.proof.Origin;
 import io.blockdb.proof.SigningKey;
+import io.blockdb.proof.StateRoot;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.io.InputStream;
@@ -110,6 +111,20 @@ class ProposalCodecTest {
         assertEquals(new ProposalHead(3, 4, 5, 6, 7, Hash.ZERO), ProposalHead.read(in));
         List<Batch> batches = ProposalCodec.read(in);
         assertEquals(HexFormat.of().formatHex(bytes), HexFormat.of().formatHex(encode(batches)));
+    }
+
+    @Test
+    void provedTablesHaveFixedBytes() throws IOException {
+        StateRoot root = new StateRoot(1, 2, 0, 1, Hash.ZERO);
+        List<Operation> operations = List.of(new Operation.SetProved(NOTES, true), new Operation.AddRoot(NOTES, root));
+        byte[] bytes = encode(List.of(new Batch("", operations, Collections.nCopies(2, Batch.NO_SALT), null)));
+        assertEquals(
+                "01000002" + "20056e6f7465730100" + "21056e6f7465738301"
+                        + HexFormat.of().formatHex(root.encode()) + "00",
+                HexFormat.of().formatHex(bytes, ProposalHead.LENGTH, bytes.length));
+        ByteReader in = reader(bytes);
+        ProposalHead.read(in);
+        assertEquals(operations, ProposalCodec.read(in).get(0).operations());
     }
 
     @Test

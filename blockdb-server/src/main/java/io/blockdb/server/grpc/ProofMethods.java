@@ -22,9 +22,9 @@ import io.blockdb.v1.GetReceiptResponse;
 import io.blockdb.v1.GetStateProofRequest;
 import io.blockdb.v1.GetStateProofResponse;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 
 /** Receipts, bundles, checkpoints and consistency proofs, as the texts that LEDGER.md defines. */
 record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
@@ -127,18 +127,19 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
             shard = home;
         }
         int limit = request.getLimit() == 0 ? StateRequest.USUAL_LIMIT : request.getLimit();
-        AtomicReference<Runnable> endTurn = new AtomicReference<>(() -> {});
+        List<Runnable> turn = new ArrayList<>(1);
         try {
-            String proof = proofs.state(
-                            current(call, shard), StateRequest.of(question, limit, request.getCosigned()), () -> {
-                                endTurn.getAndSet(() -> {}).run();
-                                endTurn.set(requests.awaitTurn());
-                            })
+            StateRequest page = StateRequest.of(question, limit, request.getCosigned());
+            String proof = proofs.state(current(call, shard), page, () -> {
+                        if (turn.isEmpty()) {
+                            turn.add(requests.awaitTurn());
+                        }
+                    })
                     .toJson();
             return CompletableFuture.completedFuture(
                     GetStateProofResponse.newBuilder().setProof(proof).build());
         } finally {
-            endTurn.get().run();
+            turn.forEach(Runnable::run);
         }
     }
 

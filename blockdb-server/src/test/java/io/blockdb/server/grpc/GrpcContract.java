@@ -13,15 +13,27 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.blockdb.base.TableName;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.Receipt;
+import io.blockdb.proof.Signer;
+import io.blockdb.proof.StatePages;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateVerifier;
+import io.blockdb.proof.VerifierKey;
 import io.blockdb.server.grpc.GrpcClient.Exchange;
 import io.blockdb.v1.AlterTableRequest;
+import io.blockdb.v1.AlterTableResponse;
 import io.blockdb.v1.BatchRequest;
+import io.blockdb.v1.BatchResponse;
 import io.blockdb.v1.Commit;
 import io.blockdb.v1.Condition;
 import io.blockdb.v1.CreateTableRequest;
+import io.blockdb.v1.CreateTableResponse;
 import io.blockdb.v1.DeleteRequest;
 import io.blockdb.v1.Detail;
 import io.blockdb.v1.Entry;
@@ -37,6 +49,8 @@ import io.blockdb.v1.GetReceiptRequest;
 import io.blockdb.v1.GetReceiptResponse;
 import io.blockdb.v1.GetRequest;
 import io.blockdb.v1.GetResponse;
+import io.blockdb.v1.GetStateProofRequest;
+import io.blockdb.v1.GetStateProofResponse;
 import io.blockdb.v1.HistoryRequest;
 import io.blockdb.v1.HistoryResponse;
 import io.blockdb.v1.Hold;
@@ -489,6 +503,50 @@ abstract class GrpcContract {
                 .getCheckpointsList()
                 .stream()
                 .collect(Collectors.toMap(io.blockdb.v1.Checkpoint::getLedgerId, checkpoint -> checkpoint));
+    }
+
+    @Test
+    void aProvedTableProvesThatNothingIsMissing() throws Exception {
+        client.call(CreateTableRequest.newBuilder().setName("whole"), CreateTableResponse.parser());
+        client.call(batch("whole", 0, 9, "v"), BatchResponse.parser());
+        client.call(AlterTableRequest.newBuilder().setName("whole").setProved(true), AlterTableResponse.parser());
+        List<VerifierKey> keys = new ArrayList<>();
+        for (io.blockdb.v1.Checkpoint ledger : checkpoints().values()) {
+            for (String key : ledger.getVkeysList()) {
+                keys.add(VerifierKey.parse(key));
+            }
+        }
+        Keyring keyring = new Keyring(List.of(new Signer(keys)), 1);
+        TableName table = TableName.of("whole");
+        StatePages pages = new StatePages(StateQuestion.range(table, new byte[0], null), keyring);
+        int found = 0;
+        for (String ledger : checkpoints().keySet()) {
+            GetStateProofRequest.Builder request = GetStateProofRequest.newBuilder()
+                    .setTable("whole")
+                    .setLedgerId(ledger)
+                    .setLimit(2);
+            for (boolean more = true; more; ) {
+                ProvedState page = pages.add(state(request));
+                found += page.revisions().size();
+                page.nextQuestion()
+                        .ifPresent(next -> request.setCursor(ByteString.copyFrom(next.cursor()))
+                                .setAt(page.at()));
+                more = page.nextQuestion().isPresent();
+            }
+        }
+        pages.finish();
+        assertEquals(9, found);
+        StateProof absent =
+                state(GetStateProofRequest.newBuilder().setTable("whole").setKey(bytes("never")));
+        assertEquals(
+                List.of(),
+                StateVerifier.verify(absent, StateQuestion.key(table, "never".getBytes(UTF_8)), keyring)
+                        .revisions());
+    }
+
+    private StateProof state(GetStateProofRequest.Builder request) throws Exception {
+        return StateProof.parse(
+                client.call(request, GetStateProofResponse.parser()).getProof().getBytes(UTF_8));
     }
 
     @Test

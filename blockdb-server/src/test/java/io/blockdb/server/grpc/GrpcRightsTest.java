@@ -38,6 +38,7 @@ import io.blockdb.v1.GetBundleRequest;
 import io.blockdb.v1.GetCheckpointsRequest;
 import io.blockdb.v1.GetConsistencyProofRequest;
 import io.blockdb.v1.GetReceiptRequest;
+import io.blockdb.v1.GetStateProofRequest;
 import io.blockdb.v1.HistoryRequest;
 import io.blockdb.v1.ListHoldsRequest;
 import io.blockdb.v1.ListTablesRequest;
@@ -196,6 +197,7 @@ final class GrpcRightsTest {
                 new Row(Set.of(Kind.ADMIN), ReleaseHoldRequest.newBuilder().setName("h")),
                 new Row(PROVES, GetReceiptRequest.newBuilder().setTable("t").setKey(key)),
                 new Row(PROVES, GetReceiptRequest.newBuilder().setSequence(sequence)),
+                new Row(PROVES, GetStateProofRequest.newBuilder().setTable("t")),
                 new Row(PROVES, GetBundleRequest.newBuilder().setTransactionId(id)),
                 new Row(KNOWN, GetCheckpointsRequest.newBuilder()),
                 new Row(KNOWN, GetConsistencyProofRequest.newBuilder().setOldSize(1)));

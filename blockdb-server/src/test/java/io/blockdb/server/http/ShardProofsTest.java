@@ -2,11 +2,14 @@ package io.blockdb.server.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.access.Grant;
 import io.blockdb.access.Role;
+import io.blockdb.base.LedgerId;
 import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
@@ -22,6 +25,9 @@ import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.Signer;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateVerifier;
 import io.blockdb.proof.VerifierKey;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -67,13 +73,17 @@ class ShardProofsTest {
     private static ProvedTransaction proved(RunningServer server, String path, int threshold, String... headers)
             throws Exception {
         Bundle bundle = Bundle.parse(good(server.get(path, headers)).body().getBytes(UTF_8));
+        return BundleVerifier.verify(bundle, keys(server, threshold, headers));
+    }
+
+    private static Keyring keys(RunningServer server, int threshold, String... headers) throws Exception {
         List<Signer> signers = new ArrayList<>();
         Matcher key = Pattern.compile("blockdb/\\w+\\+[^\"]+")
                 .matcher(good(server.get(CHECKPOINTS, headers)).body());
         while (key.find()) {
             signers.add(Signer.of(VerifierKey.parse(key.group())));
         }
-        return BundleVerifier.verify(bundle, new Keyring(signers, threshold));
+        return new Keyring(signers, threshold);
     }
 
     private static int entries(ProvedTransaction proved) {
@@ -142,6 +152,7 @@ class ShardProofsTest {
                     .body());
             assertEquals(3, ShardLayout.of(layout).count());
             askingAbortsNothing(server, as.get("author"));
+            readersGetValuesAndAuditorsDoNot(server, as);
         }
     }
 
@@ -197,6 +208,34 @@ class ShardProofsTest {
             assertTrue(lacking.get(CHECKPOINTS)
                     .body()
                     .contains("\"shard\":1,\"ledger_id\":\"" + cluster.layout().ledger(1)));
+
+            good(lacking.post("/api/v1/tables/t", "{\"proved\":true}"));
+            String key = cluster.key("t", "k", 1);
+            StateQuestion question = StateQuestion.key(TABLE, key.getBytes(UTF_8));
+            String state = "/api/v1/state/key/" + key + "?table=t";
+            assertEquals(
+                    1,
+                    StateVerifier.verify(state(lacking, state + "&cosigned=true"), question, keys(lacking, 2))
+                            .revisions()
+                            .size());
+            assertThrows(
+                    ProofException.class,
+                    () -> StateVerifier.verify(state(lacking, state), question, keys(lacking, 2)));
+        }
+    }
+
+    private static StateProof state(RunningServer server, String path, String... headers) throws Exception {
+        return StateProof.parse(good(server.get(path, headers)).body().getBytes(UTF_8));
+    }
+
+    private static void readersGetValuesAndAuditorsDoNot(RunningServer server, Map<String, String> as)
+            throws Exception {
+        good(server.post("/api/v1/tables/t", "{\"proved\":true}", as.get("admin")));
+        for (LedgerId ledger : keys(server, 1, as.get("reader")).ledgers()) {
+            String path = "/api/v1/state/scan?table=t&from=k2&limit=1&ledger=" + ledger;
+            assertNotNull(state(server, path, as.get("reader")).entries().get(0).value());
+            assertNull(state(server, path, as.get("auditor")).entries().get(0).value());
+            assertEquals(403, server.get(path, as.get("writer")).status());
         }
     }
 }

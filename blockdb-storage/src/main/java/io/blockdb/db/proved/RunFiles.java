@@ -37,7 +37,7 @@ final class RunFiles {
     /** The names of these directories begin with it. */
     static final String PREFIX = "state-";
 
-    private static final String NAME = "RUNS";
+    static final String NAME = "RUNS";
     private static final int MAGIC = 0x42444252;
     private static final int VERSION = 1;
     private static final int LENGTH_MAX = 64 << 20;

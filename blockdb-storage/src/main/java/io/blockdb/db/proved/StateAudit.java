@@ -155,11 +155,10 @@ public final class StateAudit {
 
         private void storedDamage(String reason) {
             failures.add(new Failure(
-                    index.getFileName() + "/" + RunFiles.nameOf(name),
+                    index.getFileName() + "/" + RunFiles.nameOf(name) + "/" + RunFiles.NAME,
                     0,
                     -1,
-                    "the runs of proved table '" + name + "' must be built again, which an open does if this directory"
-                            + " is deleted: " + reason));
+                    "the runs of proved table '" + name + "' must be built again: " + reason));
         }
 
         private void reach(long end) throws IOException {

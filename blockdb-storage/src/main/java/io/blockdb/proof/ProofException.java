@@ -31,7 +31,11 @@ public final class ProofException extends Exception {
         /** In a bundle: that its parts and entries are those of one committed transaction, and all of them. */
         TRANSACTION("transaction"),
         /** In a proof of state: that a confirmed root gives this answer to the caller's question, and no other. */
-        STATE("state");
+        STATE("state"),
+        /** If the verifier demands it: that enough witnesses have cosigned the checkpoint. */
+        WITNESSES("witnesses"),
+        /** If the verifier demands it: that a trusted authority has stamped the checkpoint. */
+        STAMP("stamp");
 
         private final String label;
 

@@ -2,7 +2,10 @@ package io.blockdb.server.http;
 
 import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
+import io.blockdb.io.Environment;
 import io.blockdb.ledger.DiskFullException;
+import io.blockdb.server.anchors.Anchors;
+import io.blockdb.server.anchors.Witnesses;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.DatabaseSource;
 import io.blockdb.server.feed.Feed;
@@ -136,10 +139,13 @@ public final class TrialServer implements AutoCloseable {
         Warnings warnings = new Warnings();
         metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
         feed = new Feed(new DatabaseSource(failing), FeedLimits.of(config.limits()));
-        Monitoring monitoring = new Monitoring(metrics, warnings, "1.2.3", System.nanoTime());
+        Anchors anchors = new Anchors(config, failing, Environment.system(), List.of());
+        Monitoring monitoring = new Monitoring(metrics, warnings, anchors, "1.2.3", System.nanoTime());
 
         transactions = new OpenTransactions(failing, config.limits(), memory);
-        Ledgers ledgers = Ledgers.of(failing, clock, warnings, config.database().backupDir());
+        Witnesses witnesses = new Witnesses(config.witnessing(), Environment.system());
+        Ledgers ledgers =
+                Ledgers.of(failing, anchors, clock, warnings, config.database().backupDir());
         Traffic traffic = Traffic.of(config, metrics);
         grpc = new GrpcServer(
                 config,
@@ -148,7 +154,18 @@ public final class TrialServer implements AutoCloseable {
                 gate,
                 memory,
                 new Services(config, failing, feed, transactions, ledgers.proofs(), traffic.limits()));
-        http = new Api(config, failing, gate, memory, feed, transactions, ledgers, traffic, monitoring, clock)
+        http = new Api(
+                        config,
+                        failing,
+                        gate,
+                        memory,
+                        feed,
+                        transactions,
+                        ledgers,
+                        witnesses,
+                        traffic,
+                        monitoring,
+                        clock)
                 .server(null, List.of(), grpc)
                 .start();
     }

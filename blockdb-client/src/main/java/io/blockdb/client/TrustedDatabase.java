@@ -285,7 +285,8 @@ final class TrustedDatabase {
         }
         String transaction = spanning.get();
         if (transaction != null && all().size() > 1) {
-            for (ProvedTransaction.Part part : bundle(transaction, Demands.NONE).transaction().parts()) {
+            for (ProvedTransaction.Part part :
+                    bundle(transaction, Demands.NONE).transaction().parts()) {
                 written.merge(part.ledger(), part.outcome().height() + 1, Math::max);
             }
             spanning.compareAndSet(transaction, null);

@@ -30,12 +30,12 @@ public final class ProofException extends Exception {
         CONSISTENCY("consistency"),
         /** In a bundle: that its parts and entries are those of one committed transaction, and all of them. */
         TRANSACTION("transaction"),
-        /** In a proof of state: that a confirmed root gives this answer to the caller's question, and no other. */
-        STATE("state"),
         /** If the verifier demands it: that enough witnesses have cosigned the checkpoint. */
         WITNESSES("witnesses"),
         /** If the verifier demands it: that a trusted authority has stamped the checkpoint. */
-        STAMP("stamp");
+        STAMP("stamp"),
+        /** In a proof of state: that a confirmed root gives this answer to the caller's question, and no other. */
+        STATE("state");
 
         private final String label;
 

@@ -111,6 +111,7 @@ final class ReadmeIT {
         environment.put("JAVA_HOME", jdk);
         environment.put("PATH", DISTRIBUTION.resolve("bin") + ":" + jdk + "/bin:" + environment.get("PATH"));
         environment.put("BLOCKDB_CDS", "use");
+        environment.put("XDG_STATE_HOME", temp.resolve("state").toString());
         environment.put("BLOCKDB_JAVA_OPTS", Launched.SHORT_LIFE);
         Process process = builder.start();
         if (!process.waitFor(10, TimeUnit.MINUTES)) {

@@ -118,7 +118,10 @@ class ProvedCommandsTest {
         says(ExitCode.USAGE, "--limit", "scan --proved --limit 1");
         says(ExitCode.USAGE, "200 bytes", "scan --proved --prefix " + "p".repeat(201));
         says(ExitCode.USAGE, "one question", "check-state FILE --key VKEY --get a --prefix b");
-        assertEquals(ExitCode.DONE, run("erase 03/1 --reason asked").exit());
+        String sequence = run("get 03/1 -o json").done().strip().replaceFirst(".*\"sequence_number\":(\\d+).*", "$1");
+        assertEquals(
+                ExitCode.DONE,
+                run("erase 03/1 --reason asked --sequence " + sequence).exit());
         says(ExitCode.NO, "why 1 value is missing", "get 03/1 --proved");
 
         try (Stream<Path> files = Files.walk(cli.directory())) {

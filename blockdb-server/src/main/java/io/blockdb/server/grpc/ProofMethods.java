@@ -128,14 +128,12 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
         question = request.getCursor().isEmpty()
                 ? question
                 : question.from(request.getCursor().toByteArray());
-        int shard = Asked.shard(store, request.getLedgerId());
-        if (question.isAboutOneKey()) {
-            int home = shardOf(store, question.table(), question.key());
-            if (home != shard && !request.getLedgerId().isEmpty()) {
-                throw new IllegalArgumentException(
-                        "the key belongs to ledger " + store.ledgers().get(home));
-            }
-            shard = home;
+        boolean named = !request.getLedgerId().isEmpty() || !question.isAboutOneKey();
+        int home = question.isAboutOneKey() ? shardOf(store, question.table(), question.key()) : -1;
+        int shard = named ? Asked.shard(store, request.getLedgerId()) : home;
+        if (home >= 0 && home != shard) {
+            throw new IllegalArgumentException(
+                    "the key belongs to ledger " + store.ledgers().get(home));
         }
         int limit = request.getLimit() == 0 ? StateRequest.USUAL_LIMIT : request.getLimit();
         List<Runnable> turn = new ArrayList<>(1);

@@ -120,10 +120,21 @@ final class GrpcRightsTest {
 
     @BeforeAll
     void start(@TempDir Path directory) throws IOException {
-        server = new TrialServer(directory, Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true"));
+        server = new TrialServer(
+                directory,
+                Map.of(
+                        "auth.enabled",
+                        "true",
+                        "auth.require_auth_for_reads",
+                        "true",
+                        "database.checkpoint_interval",
+                        "0"));
         client = new GrpcClient(server.port());
         db = server.node().database();
         db.createTable(TABLE, TablePolicy.VERSIONED, false);
+        // With a first root and no interval, only a request for a proof writes another one.
+        db.provedTables().set(TABLE, true, "");
+        db.provedTables().build(TABLE, (done, total) -> {});
         TableName other = TableName.of("other");
         tokens.put(Kind.REMOVED, token("removed", Grant.of(Role.ADMIN)));
         tokens.put(Kind.NO_GRANTS, token("nothing"));

@@ -69,7 +69,7 @@ class OpenApiAnswersTest {
             proofs();
             erasing();
             new AskingAboutRetention(asking).everything();
-            state();
+            new AskingForState(asking).everything();
             verifying(server);
             new AskingInTransactions(asking).everything(server);
             ask("put").body("{\"key\":\"last\",\"value\":\"\"}").expect(201);
@@ -234,18 +234,6 @@ class OpenApiAnswersTest {
         ask("listTables").with("sizes", true).expect(200);
         ask("scan").with("encoding", "base64").expect(200);
         ask("listTables").expect(200);
-    }
-
-    private void state() throws IOException {
-        ask("createTable").body("{\"name\":\"titles\",\"proved\":true}").expect(201);
-        ask("put")
-                .body("{\"table\":\"titles\",\"key\":\"invoice-17\",\"value\":\"\"}")
-                .expect(201);
-        ask("listTables").expect(200);
-        for (String operation : List.of("stateOfKey", "stateOfHistory", "stateOfList")) {
-            ask(operation).with("table", "titles").expect(200);
-            ask(operation).expect(409);
-        }
     }
 
     private void proofs() throws IOException {

@@ -10,6 +10,7 @@ import io.blockdb.db.Options;
 import io.blockdb.db.RepairReport;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
@@ -151,7 +152,7 @@ public final class DatabaseRepair {
         return file.startsWith(INDEX) || file.startsWith(TREE);
     }
 
-    /** Whether a file belongs to an index of fields, which has a directory in that of the main index. */
+    /** Whether a file belongs to an index of fields or a proved table, which has a directory in that of the main index. */
     private static boolean isOfFields(String file) {
         return file.startsWith(INDEX) && file.indexOf('/', INDEX.length()) > 0;
     }
@@ -327,7 +328,11 @@ public final class DatabaseRepair {
             if (isOfFields(file)) {
                 // Not kept: it may have parts of values that are erased later.
                 String directory = file.substring(0, file.indexOf('/', INDEX.length()));
-                FieldIndex.delete(fileSystem, root.resolve(directory));
+                if (RunDirectories.isName(directory.substring(INDEX.length()))) {
+                    RunDirectories.delete(fileSystem, root.resolve(directory));
+                } else {
+                    FieldIndex.delete(fileSystem, root.resolve(directory));
+                }
                 steps.add(new RepairReport.Step(directory, "deleted, and built again from the ledger"));
                 continue;
             }

@@ -207,7 +207,7 @@ final class Merges {
         }
         try {
             Run.Head head;
-            try (WritableFile file = fileSystem.createPrivate(path)) {
+            try (WritableFile file = files.create(path)) {
                 head = write(span, sources, (offset, part, length) -> {
                     checkRunning();
                     file.write(offset, part, 0, length);

@@ -7,6 +7,7 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
 import io.blockdb.db.Replication;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.signing.Signing;
@@ -147,11 +148,11 @@ public final class Provers implements AutoCloseable {
             }
         }
         proved.forEach(this::open);
-        List<String> kept = proved.stream().map(RunFiles::nameOf).toList();
+        List<String> kept = proved.stream().map(RunDirectories::nameOf).toList();
         FileSystem files = options.environment().fileSystem();
         for (String name : files.list(directory)) {
-            if (name.startsWith(RunFiles.PREFIX) && !kept.contains(name)) {
-                RunFiles.delete(files, directory.resolve(name));
+            if (RunDirectories.isName(name) && !kept.contains(name)) {
+                RunDirectories.delete(files, directory.resolve(name));
             }
         }
     }

@@ -1,18 +1,17 @@
 package io.blockdb.db.proved;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.blockdb.base.ByteReader;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
+import io.blockdb.db.format.RunDirectories;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.Replacement;
+import io.blockdb.io.WritableFile;
 import io.blockdb.ledger.Ledger;
-import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -34,9 +33,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: {@link #newFile} from any thread, the rest from one at a time.
  */
 final class RunFiles {
-    /** The names of these directories begin with it. */
-    static final String PREFIX = "state-";
-
     static final String NAME = "RUNS";
     private static final int MAGIC = 0x42444252;
     private static final int VERSION = 1;
@@ -45,24 +41,32 @@ final class RunFiles {
     private final FileSystem files;
     private final Path directory;
     private final TableName table;
+    private final boolean hidden;
     private final AtomicLong numbers = new AtomicLong();
 
     RunFiles(FileSystem files, Path parent, TableName table) {
-        this.files = files;
-        this.directory = parent.resolve(nameOf(table));
-        this.table = table;
+        this(files, parent, table, false);
     }
 
-    /** A table's name may not be a file's name, so the directory is named by a hash. */
-    static String nameOf(TableName table) {
-        return PREFIX
-                + MerkleTree.leafHash(table.toString().getBytes(UTF_8))
-                        .toString()
-                        .substring(0, 32);
+    private RunFiles(FileSystem files, Path parent, TableName table, boolean hidden) {
+        this.hidden = hidden;
+        this.files = files;
+        this.directory = parent.resolve(RunDirectories.nameOf(table));
+        this.table = table;
     }
 
     FileSystem files() {
         return files;
+    }
+
+    /** Runs in a directory that other users share. They must not read the keys. */
+    static RunFiles temporary(FileSystem files, Path parent, TableName table) {
+        return new RunFiles(files, parent, table, true);
+    }
+
+    /** Creates a file that {@link #newFile} has named. */
+    WritableFile create(Path path) throws IOException {
+        return hidden ? files.createPrivate(path) : files.create(path);
     }
 
     /** A name that no file has. */
@@ -172,7 +176,7 @@ final class RunFiles {
     /** Deletes the files that the saved forest does not name. Without a forest it deletes the directory. */
     void deleteAllBut(@Nullable Forest saved) throws IOException {
         if (saved == null) {
-            delete(files, directory);
+            RunDirectories.delete(files, directory);
             return;
         }
         for (String name : files.list(directory)) {
@@ -187,16 +191,6 @@ final class RunFiles {
     void forget() throws IOException {
         if (files.exists(directory.resolve(NAME))) {
             files.delete(directory.resolve(NAME));
-        }
-    }
-
-    /** Deletes a directory of runs, if it exists. */
-    static void delete(FileSystem files, Path directory) throws IOException {
-        if (files.exists(directory)) {
-            for (String name : files.list(directory)) {
-                files.delete(directory.resolve(name));
-            }
-            files.delete(directory);
         }
     }
 }

@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Options;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.state.LedgerState;
@@ -66,7 +67,7 @@ public final class StateAudit {
             for (Table table : audit.tables.values()) {
                 table.close();
             }
-            RunFiles.delete(audit.files, audit.temporary);
+            RunDirectories.delete(audit.files, audit.temporary);
         }
     }
 
@@ -131,7 +132,7 @@ public final class StateAudit {
 
         Table(TableName name) {
             this.name = name;
-            this.own = new RunFiles(files, temporary, name);
+            this.own = RunFiles.temporary(files, temporary, name);
             Merges merges = new Merges(
                     own, () -> Provers.memoryBytes(options, tables.size()), () -> files.usableSpace(temporary));
             this.entries = new TableEntries(state.ledger(), name, merges);
@@ -155,7 +156,7 @@ public final class StateAudit {
 
         private void storedDamage(String reason) {
             failures.add(new Failure(
-                    index.getFileName() + "/" + RunFiles.nameOf(name) + "/" + RunFiles.NAME,
+                    index.getFileName() + "/" + RunDirectories.nameOf(name) + "/" + RunFiles.NAME,
                     0,
                     -1,
                     "the runs of proved table '" + name + "' must be built again: " + reason));

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.format.RunDirectories;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.proof.EntryLeaf;
@@ -58,7 +59,7 @@ class MergesTest {
         }
         merges.discardEarly();
         forest.release();
-        assertEquals(List.of(), files.list(PARENT.resolve(RunFiles.nameOf(TABLE))));
+        assertEquals(List.of(), files.list(PARENT.resolve(RunDirectories.nameOf(TABLE))));
         files.assertNoOpenFiles();
     }
 }

@@ -1,0 +1,21 @@
+package io.blockdb.server.http;
+
+import java.io.IOException;
+import java.util.List;
+
+/** Provokes the responses of the routes for proofs of state. */
+record AskingForState(Asking asking) {
+    void everything() throws IOException {
+        asking.request("createTable")
+                .body("{\"name\":\"titles\",\"proved\":true}")
+                .expect(201);
+        asking.request("put")
+                .body("{\"table\":\"titles\",\"key\":\"invoice-17\",\"value\":\"\"}")
+                .expect(201);
+        asking.request("listTables").expect(200);
+        for (String operation : List.of("stateOfKey", "stateOfHistory", "stateOfList")) {
+            asking.request(operation).with("table", "titles").expect(200);
+            asking.request(operation).expect(409);
+        }
+    }
+}

@@ -392,6 +392,9 @@ public abstract class StoreContract {
                 read(At.NOW).tables(false).stream()
                         .filter(table -> table.info().name().equals(name))
                         .toList());
+        // Otherwise a root would be written in the background, during another test.
+        assertFalse(store().define(TableDefinitions.alter(name, null, null, null, false), "")
+                .existing());
 
         byte[] prefix = {(byte) 0xff};
         long placed = store().define(new Operation.PlaceHold("case", name, prefix, "order"), "")

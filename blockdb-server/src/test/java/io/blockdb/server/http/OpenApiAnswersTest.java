@@ -78,7 +78,7 @@ class OpenApiAnswersTest {
             tablesAsPaths();
             new AskingWithEvents(asking).everything();
             about();
-            members(server);
+            new AskingAboutMembers(asking).everything(server);
             badParameters();
             bodies();
             asking.everywhere(406, request -> request.header("Accept: application/xml"));
@@ -362,18 +362,6 @@ class OpenApiAnswersTest {
         ask("docsFile").with("file", "docs.js").expect(200);
         ask("docsFile").with("file", "icon.svg").expect(200);
         ask("docsFile").with("file", "none").expect(404);
-    }
-
-    private void members(TrialServer server) throws IOException {
-        ask("membership").expect(200);
-        ask("clusterAdd").expect(409);
-        ask("clusterRemove").expect(409);
-        server.changeMembers(true);
-        ask("clusterAdd").expect(200);
-        ask("clusterRemove").expect(200);
-        ask("erase").expect(200);
-        ask("clusterHealth").expect(200);
-        server.changeMembers(false);
     }
 
     /**

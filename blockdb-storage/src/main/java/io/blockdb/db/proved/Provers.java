@@ -5,6 +5,7 @@ import io.blockdb.db.CannotSignException;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.RunDirectories;
@@ -121,6 +122,8 @@ public final class Provers implements AutoCloseable {
                 try {
                     more |= table.getValue()
                             .upkeep(Objects.requireNonNull(replication).leads());
+                } catch (RefusedException switchedOff) {
+                    listed = -1;
                 } catch (IOException | RuntimeException | OutOfMemoryError e) {
                     failed = "there are no new proofs of table '" + table.getKey() + "': " + e.getMessage();
                 }

@@ -23,9 +23,9 @@ import io.blockdb.v1.GetReceiptResponse;
 import io.blockdb.v1.GetStateProofRequest;
 import io.blockdb.v1.GetStateProofResponse;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicReference;
 
 /** Receipts, bundles, checkpoints and consistency proofs, as the texts that LEDGER.md defines. */
 record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
@@ -128,28 +128,27 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
         question = request.getCursor().isEmpty()
                 ? question
                 : question.from(request.getCursor().toByteArray());
-        int shard = Asked.shard(store, request.getLedgerId());
-        if (question.isAboutOneKey()) {
-            int home = shardOf(store, question.table(), question.key());
-            if (home != shard && !request.getLedgerId().isEmpty()) {
-                throw new IllegalArgumentException(
-                        "the key belongs to ledger " + store.ledgers().get(home));
-            }
-            shard = home;
+        boolean named = !request.getLedgerId().isEmpty() || !question.isAboutOneKey();
+        int home = question.isAboutOneKey() ? shardOf(store, question.table(), question.key()) : -1;
+        int shard = named ? Asked.shard(store, request.getLedgerId()) : home;
+        if (home >= 0 && home != shard) {
+            throw new IllegalArgumentException(
+                    "the key belongs to ledger " + store.ledgers().get(home));
         }
         int limit = request.getLimit() == 0 ? StateRequest.USUAL_LIMIT : request.getLimit();
-        AtomicReference<Runnable> endTurn = new AtomicReference<>(() -> {});
+        List<Runnable> turn = new ArrayList<>(1);
         try {
-            String proof = proofs.state(
-                            current(call, shard), StateRequest.of(question, limit, request.getCosigned()), () -> {
-                                endTurn.getAndSet(() -> {}).run();
-                                endTurn.set(requests.awaitTurn());
-                            })
+            StateRequest page = StateRequest.of(question, limit, request.getCosigned());
+            String proof = proofs.state(current(call, shard), page, () -> {
+                        if (turn.isEmpty()) {
+                            turn.add(requests.awaitTurn());
+                        }
+                    })
                     .toJson();
             return CompletableFuture.completedFuture(
                     GetStateProofResponse.newBuilder().setProof(proof).build());
         } finally {
-            endTurn.get().run();
+            turn.forEach(Runnable::run);
         }
     }
 

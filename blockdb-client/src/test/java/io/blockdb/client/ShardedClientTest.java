@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -143,6 +144,25 @@ class ShardedClientTest {
         assertThrows(UnprovedException.class, () -> client.proved().get(key("whole", 1)));
         assertThrows(
                 UnprovedException.class, () -> client.proved().scan("whole", "").forEach(revision -> {}));
+    }
+
+    @Test
+    void refusesARootFromBeforeAnEarlierTransaction() throws Exception {
+        client.createTable(new Table("stale", Table.Policy.VERSIONED, false));
+        client.setProved("stale", true);
+        List<ProvedPage> before = new ArrayList<>();
+        client.proved()
+                .pages(StateQuestion.prefix(TableName.of("stale"), new byte[0]))
+                .forEach(before::add);
+        int home = writeBoth("stale").ledgerId().equals(layout.ledger(0)) ? 0 : 1;
+        try (Transaction later = client.begin()) {
+            later.put(key("stale", home), "{}");
+            assertNotNull(later.commit().orElseThrow().transaction());
+        }
+
+        Front.Reply old = Front.Reply.json(200, before.get(1 - home).proof().toJson());
+        front.doing((request, self) -> request.path().contains("/state/") ? old : self.passOn(request));
+        assertUnproved("too old", () -> client.proved().get(key("stale", 1 - home)));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,7 @@ import io.blockdb.db.Options;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.SigningKey;
+import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
@@ -120,6 +122,47 @@ class ShardedClientTest {
 
     private Commit writeBoth(String table) {
         return client.write(new Batch().put(key(table, 1), "{\"n\":1}").put(key(table, 0), "{\"n\":0}"));
+    }
+
+    @Test
+    void provesTheStateOfAllShardsWithTheConfirmationOfBothMembers() throws Exception {
+        client.createTable(new Table("whole", Table.Policy.VERSIONED, false));
+        client.setProved("whole", true);
+        writeBoth("whole");
+        List<ProvedPage> pages = new ArrayList<>();
+        client.proved()
+                .pages(StateQuestion.prefix(TableName.of("whole"), new byte[0]))
+                .forEach(pages::add);
+        assertEquals(
+                List.of(1, 1),
+                pages.stream().map(page -> page.state().revisions().size()).toList());
+        assertEquals(3, pages.get(1).state().checkpoint().note().split("—", -1).length);
+
+        // Shard 0 truly lacks the key of shard 1.
+        Front.Reply other = Front.Reply.json(200, pages.get(0).proof().toJson());
+        front.doing((request, self) -> request.path().contains("/state/") ? other : self.passOn(request));
+        assertThrows(UnprovedException.class, () -> client.proved().get(key("whole", 1)));
+        assertThrows(
+                UnprovedException.class, () -> client.proved().scan("whole", "").forEach(revision -> {}));
+    }
+
+    @Test
+    void refusesARootFromBeforeAnEarlierTransaction() throws Exception {
+        client.createTable(new Table("stale", Table.Policy.VERSIONED, false));
+        client.setProved("stale", true);
+        List<ProvedPage> before = new ArrayList<>();
+        client.proved()
+                .pages(StateQuestion.prefix(TableName.of("stale"), new byte[0]))
+                .forEach(before::add);
+        int home = writeBoth("stale").ledgerId().equals(layout.ledger(0)) ? 0 : 1;
+        try (Transaction later = client.begin()) {
+            later.put(key("stale", home), "{}");
+            assertNotNull(later.commit().orElseThrow().transaction());
+        }
+
+        Front.Reply old = Front.Reply.json(200, before.get(1 - home).proof().toJson());
+        front.doing((request, self) -> request.path().contains("/state/") ? old : self.passOn(request));
+        assertUnproved("too old", () -> client.proved().get(key("stale", 1 - home)));
     }
 
     @Test

@@ -38,6 +38,7 @@ import io.blockdb.v1.GetBundleRequest;
 import io.blockdb.v1.GetCheckpointsRequest;
 import io.blockdb.v1.GetConsistencyProofRequest;
 import io.blockdb.v1.GetReceiptRequest;
+import io.blockdb.v1.GetStateProofRequest;
 import io.blockdb.v1.HistoryRequest;
 import io.blockdb.v1.ListHoldsRequest;
 import io.blockdb.v1.ListTablesRequest;
@@ -119,10 +120,21 @@ final class GrpcRightsTest {
 
     @BeforeAll
     void start(@TempDir Path directory) throws IOException {
-        server = new TrialServer(directory, Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true"));
+        server = new TrialServer(
+                directory,
+                Map.of(
+                        "auth.enabled",
+                        "true",
+                        "auth.require_auth_for_reads",
+                        "true",
+                        "database.checkpoint_interval",
+                        "0"));
         client = new GrpcClient(server.port());
         db = server.node().database();
         db.createTable(TABLE, TablePolicy.VERSIONED, false);
+        // With a first root and no interval, only a request for a proof writes another one.
+        db.provedTables().set(TABLE, true, "");
+        db.provedTables().build(TABLE, (done, total) -> {});
         TableName other = TableName.of("other");
         tokens.put(Kind.REMOVED, token("removed", Grant.of(Role.ADMIN)));
         tokens.put(Kind.NO_GRANTS, token("nothing"));
@@ -196,6 +208,7 @@ final class GrpcRightsTest {
                 new Row(Set.of(Kind.ADMIN), ReleaseHoldRequest.newBuilder().setName("h")),
                 new Row(PROVES, GetReceiptRequest.newBuilder().setTable("t").setKey(key)),
                 new Row(PROVES, GetReceiptRequest.newBuilder().setSequence(sequence)),
+                new Row(PROVES, GetStateProofRequest.newBuilder().setTable("t")),
                 new Row(PROVES, GetBundleRequest.newBuilder().setTransactionId(id)),
                 new Row(KNOWN, GetCheckpointsRequest.newBuilder()),
                 new Row(KNOWN, GetConsistencyProofRequest.newBuilder().setOldSize(1)));

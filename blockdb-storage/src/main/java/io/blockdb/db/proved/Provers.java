@@ -5,8 +5,10 @@ import io.blockdb.db.CannotSignException;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
+import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.signing.Signing;
@@ -120,6 +122,8 @@ public final class Provers implements AutoCloseable {
                 try {
                     more |= table.getValue()
                             .upkeep(Objects.requireNonNull(replication).leads());
+                } catch (RefusedException switchedOff) {
+                    listed = -1;
                 } catch (IOException | RuntimeException | OutOfMemoryError e) {
                     failed = "there are no new proofs of table '" + table.getKey() + "': " + e.getMessage();
                 }
@@ -147,11 +151,11 @@ public final class Provers implements AutoCloseable {
             }
         }
         proved.forEach(this::open);
-        List<String> kept = proved.stream().map(RunFiles::nameOf).toList();
+        List<String> kept = proved.stream().map(RunDirectories::nameOf).toList();
         FileSystem files = options.environment().fileSystem();
         for (String name : files.list(directory)) {
-            if (name.startsWith(RunFiles.PREFIX) && !kept.contains(name)) {
-                RunFiles.delete(files, directory.resolve(name));
+            if (RunDirectories.isName(name) && !kept.contains(name)) {
+                RunDirectories.delete(files, directory.resolve(name));
             }
         }
     }

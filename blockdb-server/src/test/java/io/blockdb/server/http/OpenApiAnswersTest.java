@@ -89,6 +89,7 @@ class OpenApiAnswersTest {
         new AskingInTransactions(asking).whereThereAreNone(directory.resolve("no-transactions"));
         new AskingWithShards(asking).everything(directory.resolve("shards"));
         new AskingAboutAnchors(asking).everything(directory.resolve("anchored"));
+        new AskingWithABackup(asking).everything(directory.resolve("backed-up"));
         withAuthentication();
         Set<String> described = new TreeSet<>();
         for (Description.Operation operation : description.operations().values()) {

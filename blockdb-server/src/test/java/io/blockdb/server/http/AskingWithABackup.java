@@ -1,0 +1,21 @@
+package io.blockdb.server.http;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+
+/** Meets the fields that only a server with a continuous backup has. */
+record AskingWithABackup(Asking asking) {
+    void everything(Path root) throws IOException {
+        try (RunningServer server = new RunningServer(
+                root.resolve("data"), Map.of("backup.url", root.resolve("copy").toString()))) {
+            asking.of(server.port(), null);
+            server.post("/api/v1/tables", "{\"name\":\"people\",\"policy\":\"versioned\",\"erasable\":true}");
+            server.post("/api/v1/put", "{\"table\":\"people\",\"key\":\"ann\",\"value\":\"Basel\"}");
+            asking.ask("erase")
+                    .body("{\"table\":\"people\",\"key\":\"ann\",\"reason\":\"asked\"}")
+                    .expect(200);
+            asking.ask("health").expect(200);
+        }
+    }
+}

@@ -55,7 +55,7 @@ final class ReadmeIT {
                 Files.exists(ROOT.resolve(".git")) && run("sh", "-c", "git -C '" + ROOT + "' log -1").exit == 0,
                 "the walk-through reads the history of a git clone");
         List<String> blocks = blocks("<!-- walk-through -->", "sh");
-        assertEquals(12, blocks.size(), "blocks of the walk-through");
+        assertEquals(13, blocks.size(), "blocks of the walk-through");
         // Replaces the README's target/ by a folder of this test, so that existing files there do not matter.
         Files.createDirectories(temp.resolve("target"));
         String script = "set -eu\ncd '" + ROOT + "'\n"
@@ -72,6 +72,7 @@ final class ReadmeIT {
         assertTrue(outcome.out.contains("\"2026-03\",\"sum(amount)\":11200.10,"), outcome.out);
         assertTrue(outcome.out.contains("✓ The receipt is valid"), outcome.out);
         assertTrue(outcome.out.contains("grew out of the one of"), outcome.out);
+        assertEquals(2, outcome.out.split("✓ There is no key secret.txt", -1).length - 1, outcome.out);
         assertEquals(3, outcome.out.split("Verifying blockchain integrity", -1).length - 1, outcome.out);
         assertEquals(2, outcome.out.split("✓ Blockchain integrity verified", -1).length - 1, outcome.out);
     }

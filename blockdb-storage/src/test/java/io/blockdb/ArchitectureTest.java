@@ -57,6 +57,7 @@ class ArchitectureTest {
                             "access",
                             "locks",
                             "io",
+                            "bucket",
                             "memtable",
                             "sstable",
                             "ledger",

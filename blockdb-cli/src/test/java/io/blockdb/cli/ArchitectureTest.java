@@ -52,6 +52,7 @@ class ArchitectureTest {
                 "io.blockdb.anchors",
                 "io.blockdb.proof",
                 "io.blockdb.base",
+                "io.blockdb.bucket",
                 "io.blockdb.client",
                 "io.blockdb.client.wire",
                 "picocli..",

@@ -16,6 +16,7 @@ import io.blockdb.server.grpc.Services;
 import io.blockdb.server.http.HttpServer;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
@@ -46,6 +47,7 @@ record Serving(
         Gate gate,
         MemoryBudget memory,
         Feed feed,
+        BackupTask backup,
         Anchors anchors,
         Witnesses witnesses,
         OpenTransactions transactions,
@@ -87,6 +89,8 @@ record Serving(
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
         Feed feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
         feed.bindTo(metrics);
+        BackupTask backup = new BackupTask(node, config);
+        backup.bindTo(metrics, warnings);
         metrics.gauge("blockdb_client_memory_bytes", "Memory that is held for clients.", memory::taken);
         metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);
         try {
@@ -103,7 +107,7 @@ record Serving(
             Monitoring monitoring = new Monitoring(metrics, warnings, anchors, Version.number(), System.nanoTime());
             OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
             Ledgers ledgers =
-                    Ledgers.of(node, anchors, clock, warnings, config.database().backupDir());
+                    Ledgers.of(node, anchors, clock, warnings, config.database().backupDir(), backup);
             Traffic traffic = Traffic.of(config, metrics);
             GrpcServer grpc = new GrpcServer(
                     config,
@@ -133,6 +137,7 @@ record Serving(
                     gate,
                     memory,
                     feed,
+                    backup,
                     anchors,
                     witnesses,
                     transactions,
@@ -144,7 +149,8 @@ record Serving(
         } catch (IOException | RuntimeException | Error e) {
             try (node;
                     metrics;
-                    feed) {
+                    feed;
+                    backup) {
                 throw e;
             }
         }
@@ -193,7 +199,8 @@ record Serving(
     public void close() throws IOException {
         try (metrics;
                 witnesses;
-                node) {
+                node;
+                backup) {
             anchors.close();
             feed.close();
             grpc.stop();

@@ -45,7 +45,10 @@ abstract class BucketContract {
 
     @Test
     void listsNamesThatNeedEscapingInPages() throws Exception {
-        Bucket bucket = newBucket();
+        checkListings(newBucket());
+    }
+
+    static void checkListings(Bucket bucket) throws IOException {
         List<String> names = new ArrayList<>();
         for (String name : List.of("a b", "a+b", "a%20b", "a&b=c", "a<b>", "a?b#c", "a*~'(", "a:b@c", "z")) {
             names.add("d/1/" + name);

@@ -7,10 +7,22 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.BucketReport;
+import io.blockdb.db.ContinuousBackup;
+import io.blockdb.db.Options;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.io.Environment;
+import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.testing.FaultyProxy;
 import io.blockdb.testing.FaultyProxy.Fault;
 import io.blockdb.testing.S3Server;
+import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +42,11 @@ abstract class S3Contract extends BucketContract {
     Bucket behind(FaultyProxy proxy, String options) throws Exception {
         String url = "s3://" + server().newBucket(true) + "?endpoint=http://127.0.0.1:" + proxy.port() + options;
         return Buckets.open(url, S3Server.VARIABLES);
+    }
+
+    @Test
+    void listsABucketWithVersionsAlike() throws Exception {
+        checkListings(Buckets.open(server().url(server().newBucket(true), "p"), S3Server.VARIABLES));
     }
 
     @Test
@@ -73,6 +90,43 @@ abstract class S3Contract extends BucketContract {
         String message = assertThrows(Bucket.RefusedException.class, () -> foreign.get("a", 10))
                 .getMessage();
         assertTrue(message.contains("403") && !message.contains("hush"), message);
+    }
+
+    @Test
+    void takesAContinuousBackupAndItsErasures() throws Exception {
+        Bucket bucket = Buckets.open(server().url(server().newBucket(true), "a b+c"), S3Server.VARIABLES);
+        TableName people = TableName.of("people");
+        try (BlockDb db = BlockDb.open(
+                Path.of("/db"),
+                Options.defaults()
+                        .withDiskReserve(0)
+                        .withEnvironment(new Environment(new MemoryFileSystem(), () -> 1, Seed.random()::nextBytes)))) {
+            db.createTable(people, TablePolicy.VERSIONED, true);
+            long old = -1;
+            for (int round = 0; round < 3; round++) {
+                // The sequences pass a thousand, where the names of objects get another directory.
+                WriteBatch batch = new WriteBatch();
+                for (int i = 0; i < 400; i++) {
+                    batch.put(people, bytes("key" + i), bytes("value"));
+                }
+                long first = db.write(batch).sequence();
+                if (old >= 0) {
+                    db.erase(people, bytes("key0"), old, "asked", "");
+                }
+                old = first;
+                ContinuousBackup backup = new ContinuousBackup(
+                        bucket,
+                        Duration.ofHours(1),
+                        List.of(db.shardBackups()),
+                        () -> List.of(db.snapshot().height()));
+                assertTrue(backup.copy());
+                backup.erase();
+            }
+            BucketReport report = ContinuousBackup.verify(bucket, List.of(), (done, total) -> {});
+            assertEquals(db.stats().blocks(), report.ledgers().get(0).checkpointSize());
+            assertEquals(0, report.erasedKept());
+            assertEquals(3, versions(bucket, "values/").size());
+        }
     }
 
     @Test

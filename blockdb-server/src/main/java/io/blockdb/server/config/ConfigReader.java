@@ -64,6 +64,7 @@ public final class ConfigReader {
             SettingsFile.read(found, values, complaints);
             if (file == null && environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
                 SignerSettings.refuseFromFile(values, complaints);
+                BackupSettings.refuseFromFile(values, complaints);
             }
         }
         if (complaints.isEmpty()) {
@@ -72,7 +73,7 @@ public final class ConfigReader {
         if (!complaints.isEmpty()) {
             throw new ConfigException(complaints.list());
         }
-        return new LoadedConfig(values, found, notes);
+        return new LoadedConfig(values, environment, found, notes);
     }
 
     /** The default file: every setting with its default and an explanation. */

@@ -33,6 +33,10 @@ final class Constraints {
                 && !values.get(ClusterSettings.JOIN).isEmpty()) {
             add(values, complaints, ClusterSettings.JOIN, "cannot be set together with cluster.peers");
         }
+        String backup = BackupSettings.problem(values);
+        if (backup != null) {
+            add(values, complaints, BackupSettings.URL, backup);
+        }
         if (values.get(AnchorSettings.STAMP_URL).isEmpty()
                 != values.get(AnchorSettings.STAMP_CA).isEmpty()) {
             boolean url = values.get(AnchorSettings.STAMP_CA).isEmpty();

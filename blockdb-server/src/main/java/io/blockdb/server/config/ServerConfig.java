@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.bucket.Bucket;
 import io.blockdb.db.Options;
 import io.blockdb.proof.KeyHolder;
 import java.net.URI;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: immutable.
  *
  * @param database the data directory and the storage engine
+ * @param backup the continuous backup
  * @param server address and HTTP
  * @param tls certificates
  * @param limits what a client can make the server store, read or wait for
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ServerConfig(
         Database database,
+        Backup backup,
         Server server,
         Tls tls,
         Limits limits,
@@ -332,6 +335,15 @@ public record ServerConfig(
             Duration slowRequest) {}
 
     /**
+     * The continuous backup.
+     *
+     * @param bucket where it is; null: there is none
+     * @param interval time between two uploads
+     * @param lock how long new objects are locked, or zero
+     */
+    public record Backup(@Nullable Bucket bucket, Duration interval, Duration lock) {}
+
+    /**
      * The protocol of Redis.
      *
      * @param port port to listen on; 0: the protocol is off
@@ -371,7 +383,7 @@ public record ServerConfig(
         if (!complaints.isEmpty()) {
             throw new IllegalArgumentException(String.join("\n", complaints.list()));
         }
-        return Settings.config(values);
+        return Settings.config(values, Map.of());
     }
 
     /** The same settings with {@code cluster.join} set to the address of a member. */
@@ -424,7 +436,8 @@ public record ServerConfig(
                 cluster.transactionTimeout,
                 cluster.watchdogTimeout,
                 member);
-        return new ServerConfig(database, server, tls, limits, anchors, witnessing, changed, auth, logging, redis);
+        return new ServerConfig(
+                database, backup, server, tls, limits, anchors, witnessing, changed, auth, logging, redis);
     }
 
     /** The engine's options for these settings. */

@@ -12,6 +12,7 @@ final class Settings {
                     ServerSettings.ALL,
                     DatabaseSettings.ALL,
                     SignerSettings.ALL,
+                    BackupSettings.ALL,
                     AuthSettings.ALL,
                     LimitSettings.ALL,
                     LoggingSettings.ALL,
@@ -45,9 +46,10 @@ final class Settings {
     }
 
     /** The settings in force, in the form that the rest of the server reads. */
-    static ServerConfig config(Values values) {
+    static ServerConfig config(Values values, Map<String, String> variables) {
         return new ServerConfig(
                 DatabaseSettings.config(values),
+                BackupSettings.config(values, variables),
                 ServerSettings.config(values),
                 ServerSettings.tls(values),
                 LimitSettings.config(values),

@@ -8,6 +8,7 @@ import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
@@ -65,7 +66,8 @@ final class FaultyServer implements AutoCloseable {
                                 anchors,
                                 InstantSource.system(),
                                 warnings,
-                                config.database().backupDir()),
+                                config.database().backupDir(),
+                                new BackupTask(node, config)),
                         new Witnesses(config.witnessing(), disk.environment()),
                         Traffic.of(config, metrics),
                         new Monitoring(metrics, warnings, anchors, "1.2.3", System.nanoTime()),

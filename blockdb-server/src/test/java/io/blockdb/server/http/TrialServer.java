@@ -14,6 +14,7 @@ import io.blockdb.server.grpc.GrpcServer;
 import io.blockdb.server.grpc.Services;
 import io.blockdb.server.http.routes.Api;
 import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.ledgers.BackupTask;
 import io.blockdb.server.ledgers.Ledgers;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
@@ -144,8 +145,8 @@ public final class TrialServer implements AutoCloseable {
 
         transactions = new OpenTransactions(failing, config.limits(), memory);
         Witnesses witnesses = new Witnesses(config.witnessing(), Environment.system());
-        Ledgers ledgers =
-                Ledgers.of(failing, anchors, clock, warnings, config.database().backupDir());
+        Ledgers ledgers = Ledgers.of(
+                failing, anchors, clock, warnings, config.database().backupDir(), new BackupTask(failing, config));
         Traffic traffic = Traffic.of(config, metrics);
         grpc = new GrpcServer(
                 config,

@@ -36,7 +36,7 @@ class ArchitectureTest {
             Map.entry("proof", List.of("base")),
             Map.entry("access", List.of("base")),
             Map.entry("tls", List.of("proof")),
-            Map.entry("signers", List.of("proof", "tls")),
+            Map.entry("signers", List.of("io", "proof", "tls")),
             Map.entry("input", List.of()),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),

@@ -1,6 +1,6 @@
 package io.blockdb.bucket;
 
-import java.io.ByteArrayOutputStream;
+import io.blockdb.io.LimitedBody;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -8,15 +8,11 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -123,53 +119,6 @@ final class S3Calls {
             throw new IOException(what + " failed: " + reason, cause);
         } finally {
             future.cancel(true);
-        }
-    }
-
-    /** Collects a body, or gives null as soon as it is too long. */
-    private static final class LimitedBody implements HttpResponse.BodySubscriber<byte @Nullable []> {
-        private final CompletableFuture<byte @Nullable []> result = new CompletableFuture<>();
-        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        private final int limit;
-        private Flow.@Nullable Subscription subscription;
-
-        LimitedBody(int limit) {
-            this.limit = limit;
-        }
-
-        @Override
-        public void onSubscribe(Flow.Subscription given) {
-            subscription = given;
-            given.request(Long.MAX_VALUE);
-        }
-
-        @Override
-        public void onNext(List<ByteBuffer> buffers) {
-            for (ByteBuffer buffer : buffers) {
-                if (buffer.remaining() > limit - bytes.size()) {
-                    result.complete(null);
-                    Objects.requireNonNull(subscription).cancel();
-                    return;
-                }
-                byte[] piece = new byte[buffer.remaining()];
-                buffer.get(piece);
-                bytes.writeBytes(piece);
-            }
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            result.completeExceptionally(failure);
-        }
-
-        @Override
-        public void onComplete() {
-            result.complete(bytes.toByteArray());
-        }
-
-        @Override
-        public CompletionStage<byte @Nullable []> getBody() {
-            return result;
         }
     }
 }

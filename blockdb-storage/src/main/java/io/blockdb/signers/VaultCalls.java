@@ -4,9 +4,9 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.blockdb.io.LimitedBody;
 import io.blockdb.tls.PemFile;
 import io.blockdb.tls.TlsStores;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -72,9 +72,13 @@ final class VaultCalls {
         if (body != null) {
             request.header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(body));
         }
-        ByteArrayOutputStream answer = new ByteArrayOutputStream();
-        int status = send(request.build(), answer);
-        Map<String, String> values = values(answer.toByteArray());
+        HttpResponse<byte @Nullable []> response = send(request.build());
+        byte[] answer = response.body();
+        if (answer == null) {
+            throw new IOException("the answer is larger than 1 MB");
+        }
+        int status = response.statusCode();
+        Map<String, String> values = values(answer);
         if (status != 200) {
             throw new IOException("Vault answered " + status + quoted(values.getOrDefault("/errors/0", ""), secret)
                     + advice(status, secret));
@@ -85,26 +89,14 @@ final class VaultCalls {
         return values;
     }
 
-    private int send(HttpRequest request, ByteArrayOutputStream answer) throws IOException {
-        CompletableFuture<Integer> status = new CompletableFuture<>();
-        CompletableFuture<HttpResponse<Void>> sent = client().sendAsync(
-                        request,
-                        HttpResponse.BodyHandlers.ofByteArrayConsumer(part -> part.ifPresent(bytes -> {
-                            if (answer.size() + bytes.length > ANSWER_MAX) {
-                                status.completeExceptionally(new IOException("the answer is larger than 1 MB"));
-                            } else {
-                                answer.writeBytes(bytes);
-                            }
-                        })));
-        CompletableFuture<?> unused = sent.whenComplete((response, failure) -> {
-            if (failure == null) {
-                status.complete(response.statusCode());
-            } else {
-                status.completeExceptionally(failure);
-            }
-        });
+    /** An interrupt does not end the wait, because an interrupted thread still gets its proof. */
+    private HttpResponse<byte @Nullable []> send(HttpRequest request) throws IOException {
+        CompletableFuture<HttpResponse<byte @Nullable []>> sent =
+                client().sendAsync(request, head -> new LimitedBody(ANSWER_MAX));
         try {
-            return status.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS).join();
+            return sent.copy()
+                    .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
         } catch (CompletionException e) {
             sent.cancel(true);
             Throwable cause = e.getCause() == null ? e : e.getCause();

@@ -1,6 +1,6 @@
 package io.blockdb.server.anchors;
 
-import java.io.ByteArrayOutputStream;
+import io.blockdb.io.LimitedBody;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.ConnectException;
@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Posts to one address, with a limit for the time and for the size of the answer. It follows no redirect. Its messages
@@ -41,24 +42,15 @@ public final class Post {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(address).POST(HttpRequest.BodyPublishers.ofByteArray(body));
         headers.forEach(request::header);
-        ByteArrayOutputStream received = new ByteArrayOutputStream();
-        CompletableFuture<HttpResponse<Void>> tooLong = new CompletableFuture<>();
-        CompletableFuture<HttpResponse<Void>> exchange = client.sendAsync(
-                request.build(),
-                HttpResponse.BodyHandlers.ofByteArrayConsumer(piece -> piece.ifPresent(bytes -> {
-                    if (received.size() + bytes.length > ANSWER_MAX) {
-                        tooLong.completeExceptionally(new IOException("its answer has more than 64 KB"));
-                    } else {
-                        received.writeBytes(bytes);
-                    }
-                })));
+        CompletableFuture<HttpResponse<byte @Nullable []>> exchange =
+                client.sendAsync(request.build(), head -> new LimitedBody(ANSWER_MAX));
         try {
-            int status =
-                    tooLong.applyToEither(exchange, HttpResponse::statusCode).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            if (tooLong.isDone()) {
-                tooLong.get();
+            HttpResponse<byte @Nullable []> response = exchange.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            byte[] answer = response.body();
+            if (answer == null) {
+                throw new IOException("the request to " + this + " has failed: its answer has more than 64 KB");
             }
-            return new Answer(status, received.toByteArray());
+            return new Answer(response.statusCode(), answer);
         } catch (TimeoutException e) {
             throw new IOException(this + " has not answered within " + PATIENCE_SECONDS + " s", e);
         } catch (ExecutionException e) {

@@ -41,17 +41,6 @@ final class BackupSettings {
 
     private BackupSettings() {}
 
-    /** A settings file that the user did not name must not send the ledger anywhere. */
-    static void refuseFromFile(Values values, Complaints complaints) {
-        Origin origin = values.origin(URL);
-        if (origin.source() == Origin.Source.FILE && !values.get(URL).isEmpty()) {
-            complaints.at(
-                    origin.where(),
-                    URL.path() + " is not taken from a file that merely lies in the working directory. If you trust"
-                            + " this file, name it with --config");
-        }
-    }
-
     /** What is wrong with the URL, or null. */
     static @Nullable String problem(Values values) {
         String url = values.get(URL);

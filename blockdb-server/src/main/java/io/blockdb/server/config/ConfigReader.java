@@ -63,8 +63,7 @@ public final class ConfigReader {
         if (found != null) {
             SettingsFile.read(found, values, complaints);
             if (file == null && environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
-                SignerSettings.refuseFromFile(values, complaints);
-                BackupSettings.refuseFromFile(values, complaints);
+                refuseWhatReachesOut(values, complaints);
             }
         }
         if (complaints.isEmpty()) {
@@ -136,6 +135,31 @@ public final class ConfigReader {
         } catch (InvalidPathException e) {
             complaints.at(FILE_VARIABLE, "cannot be '" + named + "': " + e.getReason());
             return null;
+        }
+    }
+
+    /**
+     * Refuses the settings that run a command, or send a token or data. A file that the user did not name may have come with
+     * somebody else's data directory.
+     */
+    private static void refuseWhatReachesOut(Values values, Complaints complaints) {
+        for (Setting<?> setting : List.of(
+                SignerSettings.SIGNER,
+                SignerSettings.PREVIOUS_SIGNER,
+                SignerSettings.VAULT_TOKEN_FILE,
+                SignerSettings.VAULT_CA,
+                AnchorSettings.BUCKET,
+                AnchorSettings.STAMP_URL,
+                AnchorSettings.WEBHOOK,
+                WitnessSettings.WITNESSES,
+                BackupSettings.URL)) {
+            Origin origin = values.origin(setting);
+            if (origin.source() == Origin.Source.FILE && !List.of("\"\"", "[]").contains(values.print(setting))) {
+                complaints.at(
+                        origin.where(),
+                        setting.path() + " is not taken from a file that merely lies in the working directory. If you"
+                                + " trust this file, name it with --config");
+            }
         }
     }
 }

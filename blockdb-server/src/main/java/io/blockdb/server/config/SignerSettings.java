@@ -73,28 +73,4 @@ final class SignerSettings {
                         values.get(VAULT_CA).orElse(null))
                 .at(address);
     }
-
-    /**
-     * Refuses what would run a command, or send a token or data. This is for a settings file that the user did not name: it may
-     * have come with somebody else's data directory.
-     */
-    static void refuseFromFile(Values values, Complaints complaints) {
-        for (Setting<?> setting : List.of(
-                SIGNER,
-                PREVIOUS_SIGNER,
-                VAULT_TOKEN_FILE,
-                VAULT_CA,
-                AnchorSettings.BUCKET,
-                AnchorSettings.STAMP_URL,
-                AnchorSettings.WEBHOOK,
-                WitnessSettings.WITNESSES)) {
-            Origin origin = values.origin(setting);
-            if (origin.source() == Origin.Source.FILE && !List.of("\"\"", "[]").contains(values.print(setting))) {
-                complaints.at(
-                        origin.where(),
-                        setting.path() + " is not taken from a file that merely lies in the working directory. If you"
-                                + " trust this file, name it with --config");
-            }
-        }
-    }
 }

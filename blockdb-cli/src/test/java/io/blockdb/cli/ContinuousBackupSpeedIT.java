@@ -39,9 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 final class ContinuousBackupSpeedIT {
     private static final int CLIENTS = 32;
-    private static final int WARM_ROUNDS = 2;
+    private static final int WARM_ROUNDS = Integer.getInteger("blockdb.backup.warmup", 3);
     private static final int ROUNDS = Integer.getInteger("blockdb.backup.rounds", 5);
-    private static final int SECONDS = 6;
+    private static final int SECONDS = 4;
     private static final Pattern LENGTH = Pattern.compile("(?i)content-length: *(\\d+)");
     private static final Pattern LAG = Pattern.compile("\"lag_ms\":(\\d+)");
 
@@ -71,6 +71,8 @@ final class ContinuousBackupSpeedIT {
                 for (int round = -WARM_ROUNDS; round < ROUNDS; round++) {
                     lagMax = round == 0 ? 0 : lagMax;
                     long alone = load(off);
+                    // The same pause follows both turns, because the JVMs go on compiling.
+                    ContinuousBackupIT.awaitCopied(client);
                     long beside = load(on);
                     ContinuousBackupIT.awaitCopied(client);
                     puts += beside;

@@ -12,10 +12,10 @@ record AskingWithABackup(Asking asking) {
             asking.of(server.port(), null);
             server.post("/api/v1/tables", "{\"name\":\"people\",\"policy\":\"versioned\",\"erasable\":true}");
             server.post("/api/v1/put", "{\"table\":\"people\",\"key\":\"ann\",\"value\":\"Basel\"}");
-            asking.ask("erase")
+            asking.request("erase")
                     .body("{\"table\":\"people\",\"key\":\"ann\",\"reason\":\"asked\"}")
                     .expect(200);
-            asking.ask("health").expect(200);
+            asking.request("health").expect(200);
         }
     }
 }

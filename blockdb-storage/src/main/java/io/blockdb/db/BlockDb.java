@@ -21,6 +21,7 @@ import io.blockdb.db.search.FieldIndexVerifier;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.UniqueLookup;
 import io.blockdb.db.signing.Signing;
+import io.blockdb.db.signing.SystemWrites;
 import io.blockdb.db.state.BlockInfos;
 import io.blockdb.db.state.Erasing;
 import io.blockdb.db.state.LedgerState;
@@ -114,9 +115,9 @@ public final class BlockDb implements AutoCloseable {
         Replication replication = replicating.apply(appender);
         this.writes = new Writes(state, fieldIndexes, options, replication);
         this.scrubber = new Scrubber(directory, options, state);
-        this.signing = new Signing(directory, options, state, operations -> writes.system(operations, ""), replication);
-        this.provers =
-                new Provers(directory, options, state, signing, root -> writes.system(List.of(root), ""), replication);
+        SystemWrites own = operations -> writes.system(operations, "");
+        this.signing = new Signing(directory, options, state, own, replication);
+        this.provers = new Provers(directory, options, state, signing, own, replication);
         this.blocks = new BlockInfos(state);
         this.views = new Views(state, clock, blocks);
         this.transactions = new Transactions(this::present, state.catalog(), writes, state.timings());

@@ -147,10 +147,12 @@ public final class DataDirectory implements Closeable {
         fileSystem.syncDirectory(root);
     }
 
-    /** Undoes {@link #markAsPast}, if it was called. */
+    /** Undoes {@link #markAsPast}, also one that was interrupted. */
     public static void unmarkAsPast(FileSystem fileSystem, Path root) throws IOException {
-        if (fileSystem.exists(root.resolve(PAST))) {
-            fileSystem.delete(root.resolve(PAST));
+        for (Path mark : List.of(root.resolve(PAST), root.resolve(PAST + ".tmp"))) {
+            if (fileSystem.exists(mark)) {
+                fileSystem.delete(mark);
+            }
         }
     }
 

@@ -12,6 +12,7 @@ import io.blockdb.db.format.RunDirectories;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.signing.Signing;
+import io.blockdb.db.signing.SystemWrites;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.View;
@@ -55,7 +56,7 @@ public final class Provers implements AutoCloseable {
     private final Path directory;
     private final Options options;
     private final Signing signing;
-    private final RootWriter writes;
+    private final SystemWrites writes;
     private final @Nullable Replication replication;
 
     /** Changed while holding this object. */
@@ -74,7 +75,7 @@ public final class Provers implements AutoCloseable {
             Options options,
             LedgerState state,
             Signing signing,
-            RootWriter writes,
+            SystemWrites writes,
             @Nullable Replication replication) {
         this.state = state;
         this.directory = directory.index();

@@ -11,6 +11,7 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.signing.Signing;
+import io.blockdb.db.signing.SystemWrites;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.View;
 import io.blockdb.io.Environment;
@@ -53,7 +54,7 @@ final class TableProver {
     private final LedgerState state;
     private final TableName table;
     private final Signing signing;
-    private final RootWriter writes;
+    private final SystemWrites writes;
     private final Environment.Clock clock;
     private final long intervalNanos;
     private final Merges merges;
@@ -82,7 +83,7 @@ final class TableProver {
             RunFiles files,
             TableEntries entries,
             Signing signing,
-            RootWriter writes,
+            SystemWrites writes,
             Options options) {
         this.state = state;
         this.table = entries.table();
@@ -202,7 +203,7 @@ final class TableProver {
         StateRoot root =
                 new StateRoot(forest.point().blocks(), forest.entries(), place.shard(), place.shards(), forest.root());
         try {
-            writes.commit(new Operation.AddRoot(table, root));
+            writes.commit(List.of(new Operation.AddRoot(table, root)));
         } catch (RefusedException e) {
             LOG.debug("a root or a switch of table '{}' came first: {}", table, e.getMessage());
         }

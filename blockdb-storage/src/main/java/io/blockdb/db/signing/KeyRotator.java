@@ -41,12 +41,6 @@ final class KeyRotator {
     private final Environment environment;
     private final String node;
 
-    /** Commits operations on system tables as one batch. */
-    @FunctionalInterface
-    public interface SystemWrites {
-        void commit(List<Operation> operations) throws IOException;
-    }
-
     KeyRotator(OpenLedger open, SystemWrites writes, Checkpointer checkpointer, Receipts receipts, Options options) {
         this.open = open;
         this.receipts = receipts;

@@ -49,7 +49,7 @@ public final class Signing {
             DataDirectory directory,
             Options options,
             OpenLedger open,
-            KeyRotator.SystemWrites writes,
+            SystemWrites writes,
             @Nullable Replication replication) {
         this.open = open;
         this.options = options;

@@ -44,7 +44,8 @@
     <!-- Late-bound by surefire as @{argLine}: an agent may add itself here, or a user with -DargLine=... -->
     <argLine/>
     <!-- Most tests end before the second compiler pays, and it would take a core from the servers that they start. -->
-    <blockdb.jvm.tests>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseParallelGC</blockdb.jvm.tests>
+    <blockdb.jvm.compiler>-XX:TieredStopAtLevel=1</blockdb.jvm.compiler>
+    <blockdb.jvm.tests>-Xmx1g ${blockdb.jvm.compiler} -XX:+UseParallelGC</blockdb.jvm.tests>
     <!-- Surefire's and failsafe's own properties. Several JVMs share the test classes of a module, so tests must share no
          port and no file. The profiles full and soak leave out fewer JUnit tags. -->
     <forkCount>2</forkCount>

@@ -12,6 +12,12 @@
   <name>BlockDB storage</name>
   <description>The embeddable engine: ledger, index, proofs. Usable alone.</description>
 
+  <properties>
+    <!-- These tests hash and sign much, and only the second compiler uses the SHA-256 of the processor. So it compiles the
+         cryptography of the JDK, and nothing else. -->
+    <blockdb.jvm.compiler>-XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=src/test/jvm/compiler-directives.json</blockdb.jvm.compiler>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>net.openhft</groupId>

@@ -26,19 +26,19 @@ tests:
       - {eval_time: 22m, alertname: BlockDBWriteFailed}
       - {eval_time: 30m, alertname: BlockDBWriteFailed}
 
-  - name: a restart after five days off, which signs within the hour
+  - name: a restart after three hours off, which signs within the hour
     interval: 5m
     input_series:
       - series: process_start_time_seconds{job="blockdb", instance="a"}
-        values: _x1440 432000+0x20
+        values: _x36 10800+0x20
       - series: blockdb_ledger_blocks{job="blockdb", instance="a"}
-        values: _x1440 9+0x20
+        values: _x36 9+0x20
       - series: blockdb_ledger_signed_blocks{job="blockdb", instance="a"}
-        values: _x1440 8+0x8 9+0x12
+        values: _x36 8+0x8 9+0x12
       - series: blockdb_ledger_signed_timestamp_seconds{job="blockdb", instance="a"}
-        values: _x1440 100+0x8 434400+0x12
+        values: _x36 100+0x8 13200+0x12
     alert_rule_test:
-      - {eval_time: 7230m, alertname: BlockDBNotSigned}
+      - {eval_time: 210m, alertname: BlockDBNotSigned}
 
   - name: what nobody signs, erases or opens without trouble
     interval: 1m

@@ -49,14 +49,30 @@ class GoCounterpartTest {
         return output;
     }
 
-    /** From 256,000 blocks on there are three levels, and the number of a tile has two parts. */
     @Test
     void goReadsTheTiles() throws Exception {
+        readTiles(600, "600 headers of 600", "0/002", "0/002.p/89", "entries/002.p/89", "2/000.p/1");
+    }
+
+    /** From 256,000 blocks on there are three levels, and the number of a tile has two parts. */
+    @Test
+    @Tag("soak")
+    void goReadsTheTilesOfALongLedger() throws Exception {
+        readTiles(
+                256_300,
+                "556 headers of 256300",
+                "0/x001/001",
+                "0/x001/001.p/45",
+                "entries/x001/001.p/45",
+                "3/000.p/1");
+    }
+
+    private void readTiles(int blocks, String expected, String... beyondTheEnd) throws Exception {
         Path data = directory.resolve("tiled");
         String key;
         String prefix;
         try (BlockDb db = BlockDb.open(data, Options.defaults().withWalSyncIntervalMillis(10_000))) {
-            for (int i = 1; i < 256_300; i++) {
+            for (int i = 1; i < blocks; i++) {
                 db.put(Integer.toString(i).getBytes(UTF_8), new byte[0]);
             }
             key = db.keys().get(0).key().toString();
@@ -64,20 +80,12 @@ class GoCounterpartTest {
         }
         try (RunningServer server = new RunningServer(data)) {
             assertEquals(
-                    "556 headers of 256300",
-                    output(new ProcessBuilder(program, "tiles", "127.0.0.1:" + server.port(), prefix, key)));
+                    expected, output(new ProcessBuilder(program, "tiles", "127.0.0.1:" + server.port(), prefix, key)));
+            for (String absent : beyondTheEnd) {
+                assertEquals(404, server.get(prefix + "/tile/" + absent).status(), absent);
+            }
             for (String absent : List.of(
-                    "0/x001/001",
-                    "0/x001/001.p/45",
-                    "entries/x001/001.p/45",
-                    "3/000.p/1",
-                    "6/x999/x999/x999/x999/999",
-                    "0/x000/001",
-                    "0/1",
-                    "0/000.p/0",
-                    "0/000.p/256",
-                    "00/000",
-                    "64/000")) {
+                    "6/x999/x999/x999/x999/999", "0/x000/001", "0/1", "0/000.p/0", "0/000.p/256", "00/000", "64/000")) {
                 assertEquals(404, server.get(prefix + "/tile/" + absent).status(), absent);
             }
         }

@@ -19,6 +19,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -28,6 +29,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,6 +42,8 @@ class ProvedSpeedTest {
     private static final TableName PLAIN = TableName.of("plain");
     private static final long ENTRIES = Long.getLong("blockdb.proved.entries", 1_000_000);
     private static final long MILLIS = Long.getLong("blockdb.proved.millis", 2_000);
+    private static final int WARM_ROUNDS = 2;
+    private static final int ROUNDS = 11;
     private static final byte[] VALUE = new byte[100];
 
     private final AtomicLong fresh = new AtomicLong(ENTRIES);
@@ -181,22 +186,45 @@ class ProvedSpeedTest {
         }
     }
 
+    /** Three databases of the same size take turns. The ratios are taken within a round. */
     private void puts() throws Exception {
         try (BlockDb without = BlockDb.open(temp.resolve("without"), Options.defaults());
-                BlockDb with = BlockDb.open(temp.resolve("with"), Options.defaults())) {
-            with.createTable(PROVED, TablePolicy.WRITE_ONCE, false);
-            with.provedTables().set(PROVED, true, "");
-            double[] rates = new double[3];
-            for (int i = 0; i < 12; i++) {
-                BlockDb db = i % 3 == 0 ? without : with;
-                TableName table = i % 3 == 2 ? PROVED : PLAIN;
-                double rate = perSecond(64, () -> db.put(table, key(fresh.incrementAndGet()), VALUE));
-                with.provedTables().build(PROVED, (done, total) -> {});
-                rates[i % 3] += i < 3 ? 0 : rate / 3;
+                BlockDb beside = withProvedTable("beside");
+                BlockDb into = withProvedTable("into")) {
+            double[][] figures = new double[3][ROUNDS];
+            for (int round = -WARM_ROUNDS; round < ROUNDS; round++) {
+                double plain = puts(without, PLAIN);
+                figures[0][Math.max(0, round)] = plain;
+                figures[1][Math.max(0, round)] = puts(beside, PLAIN) / plain;
+                figures[2][Math.max(0, round)] = puts(into, PROVED) / plain;
             }
-            print(
-                    "synced puts of 64 threads: %,.0f a second; beside an idle proved table %.2f; into a proved table %.2f",
-                    rates[0], rates[1] / rates[0], rates[2] / rates[0]);
+            print("synced puts of 64 threads a second: %s", spread("%,.0f", figures[0]));
+            print("beside an idle proved table: %s", spread("%.2f", figures[1]));
+            print("into a proved table: %s", spread("%.2f", figures[2]));
         }
+    }
+
+    private BlockDb withProvedTable(String name) throws IOException {
+        BlockDb db = BlockDb.open(temp.resolve(name), Options.defaults());
+        db.createTable(PROVED, TablePolicy.WRITE_ONCE, false);
+        db.provedTables().set(PROVED, true, "");
+        return db;
+    }
+
+    /** The background work that is left must not slow the next turn. */
+    private double puts(BlockDb db, TableName table) throws Exception {
+        double rate = perSecond(64, () -> db.put(table, key(fresh.incrementAndGet()), VALUE));
+        if (db.provedTables().isProved(PROVED)) {
+            db.provedTables().build(PROVED, (done, total) -> {});
+        }
+        return rate;
+    }
+
+    /** Lowest, median and highest. */
+    private static String spread(String format, double[] figures) {
+        Arrays.sort(figures);
+        return DoubleStream.of(figures[0], figures[figures.length / 2], figures[figures.length - 1])
+                .mapToObj(figure -> String.format(Locale.ROOT, format, figure))
+                .collect(Collectors.joining(" to "));
     }
 }

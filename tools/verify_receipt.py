@@ -836,7 +836,7 @@ def leading_label(text: bytes) -> bytes:
 
 
 def is_label_and(text: bytes, more: int) -> bool:
-    """Whether a text is a whole label and so many more bytes."""
+    """Whether a text is a whole label and this many more bytes."""
     return 0 < len(leading_label(text)) == len(text) - more
 
 

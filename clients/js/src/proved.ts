@@ -23,7 +23,7 @@ export interface Written {
 /** A page as the server has sent it, and what it proves. */
 type Page = ProvedPage & { json: string };
 
-/** With so many transactions whose blocks are not known yet, a write asks for them instead of the next read. */
+/** With this many transactions whose blocks are not known yet, a write asks for them instead of the next read. */
 const TRANSACTIONS_MAX = 100;
 
 /** The reads that are proved by proofs of state, and what they must know of the client's own writes. */

@@ -44,7 +44,7 @@ function labelIn(text) {
 }
 
 /**
- * Whether a string is exactly a whole label and so many more bytes.
+ * Whether a string is exactly a whole label and this many more bytes.
  *
  * @param {string} text
  * @param {number} more

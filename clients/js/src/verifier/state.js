@@ -27,7 +27,7 @@ import { leafHash } from "./tree.js";
  * @property {"key" | "history" | "prefix" | "range"} kind
  * @property {Uint8Array} key the key, the prefix, or the first key of the range
  * @property {Uint8Array} [end] the key before which a range ends
- * @property {number} [at] the state after so many blocks, which is a height plus one. Default: all that the signers confirm
+ * @property {number} [at] the state after this many blocks, which is a height plus one. Default: all that the signers confirm
  * @property {number} [atLeast] refuses a state after fewer blocks
  */
 
@@ -43,8 +43,8 @@ import { leafHash } from "./tree.js";
  * @typedef {object} ProvedPage
  * @property {Revision[]} revisions also deletions and expired values
  * @property {Uint8Array | null} next where the next page begins; null for the last one of its ledger
- * @property {number} at the page shows the state after so many blocks
- * @property {number} rootBlocks the root covers so many blocks. Later ones rest on the signatures alone
+ * @property {number} at the page shows the state after this many blocks
+ * @property {number} rootBlocks the root covers this many blocks. Later ones rest on the signatures alone
  * @property {string} ledgerId
  * @property {number} shard
  * @property {number} shards

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 final class TrustedDatabase {
-    /** A proved read fetches the bundles of at most so many transactions. */
+    /** A proved read fetches the bundles of at most this many transactions. */
     private static final int SPANNING_MAX = 100;
 
     private final Keyring given;

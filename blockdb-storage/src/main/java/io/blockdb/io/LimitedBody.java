@@ -17,7 +17,7 @@ public final class LimitedBody implements HttpResponse.BodySubscriber<byte @Null
     private final int limit;
     private Flow.@Nullable Subscription subscription;
 
-    /** Takes at most so many bytes. */
+    /** Takes at most this many bytes. */
     public LimitedBody(int limit) {
         this.limit = limit;
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param revisions of a history all, oldest first; otherwise the newest of each key, also if it is a deletion or has
  *     expired. They are in the order of the keys, except among keys that share 200 bytes
  * @param nextQuestion the question for the next page, which the same ledger must answer; empty on the last page
- * @param at the answer is the state after so many blocks
+ * @param at the answer is the state after this many blocks
  * @param root the table's root, with the shard of the ledger
  * @param checkpoint the checkpoint that covers and confirms the root; it names the ledger
  */

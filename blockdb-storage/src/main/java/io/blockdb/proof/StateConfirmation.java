@@ -5,10 +5,10 @@ import java.util.regex.Pattern;
 
 /**
  * The extension line of a checkpoint in a proof of state. With it a signer says: "I computed this root myself, and the
- * table has no further entry in so many blocks."
+ * table has no further entry in this many blocks."
  *
  * @param sequence of the root's entry in {@code _state}
- * @param blocks the root is the table's state after so many blocks
+ * @param blocks the root is the table's state after this many blocks
  */
 public record StateConfirmation(long sequence, long blocks) {
     private static final Pattern NOTE =

@@ -115,7 +115,7 @@ public final class StateQuestion {
         return blocks;
     }
 
-    /** Asks about the state after so many blocks, which is a height plus one. */
+    /** Asks about the state after this many blocks, which is a height plus one. */
     public StateQuestion at(long blocks) {
         return new StateQuestion(kind, table, key, end, cursor, OptionalLong.of(checked(blocks)), atLeast);
     }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
 /**
  * The root of a proved table. It is a value in {@code _state} (LEDGER.md, section Proofs of state).
  *
- * @param blocks the root covers so many blocks
+ * @param blocks the root covers this many blocks
  * @param entries how many entries the table has in them
  * @param shard the shard of the ledger; 0 without shards
  * @param shards the number of shards; 1 without shards

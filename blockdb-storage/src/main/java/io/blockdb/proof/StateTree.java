@@ -19,7 +19,7 @@ public final class StateTree {
     /** Bytes of height and sequence, with which a position ends. */
     public static final int PLACE_LENGTH = 16;
 
-    /** A label has at most so many bytes of its escaped key. */
+    /** A label has at most this many bytes of its escaped key. */
     static final int ESCAPED_MAX = 200;
 
     /** The longest position, in bytes. */
@@ -46,7 +46,7 @@ public final class StateTree {
         }
     }
 
-    /** The runs of a table with so many entries, oldest first. */
+    /** The runs of a table with this many entries, oldest first. */
     public static List<Span> schedule(long entries) {
         List<Span> runs = new ArrayList<>();
         long first = 0;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param last whether nothing more is due now
  */
 record SweepStep(List<Long> due, SweepsTable.Progress progress, boolean last) {
-    /** An erasure names its key. So many fit into a block, even with the longest keys. */
+    /** An erasure names its key. This many fit into a block, even with the longest keys. */
     private static final int ERASURES_MAX = 100;
 
     private static final int ENTRIES_MAX = 10_000;

@@ -78,7 +78,7 @@ final class BucketFormat {
     /**
      * A closed cut that can be restored: the first steps have an erasure for each value that they lack.
      *
-     * @param erasedSteps the erasures in so many steps have reached the bucket
+     * @param erasedSteps the erasures in this many steps have reached the bucket
      */
     record Point(long number, long steps, long erasedSteps, List<Shard> shards) {
         List<End> ends() {

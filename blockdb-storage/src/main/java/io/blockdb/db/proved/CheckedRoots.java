@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class CheckedRoots {
     private static final Logger LOG = LoggerFactory.getLogger(CheckedRoots.class);
 
-    /** So many roots can still be confirmed for other members. Who is further behind checks only the newest. */
+    /** This many roots can still be confirmed for other members. Who is further behind checks only the newest. */
     private static final int RECENT_MAX = 64;
 
     private final LedgerState state;

@@ -25,7 +25,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of verify that concerns proved tables. It builds their runs anew in a temporary directory, and compares
+ * The part of verify that concerns proved tables. It builds their runs again in a temporary directory, and compares
  * every root that was ever written, and the stored runs. It names the first false root of each table.
  *
  * <p>Threading: one thread, for one run.
@@ -186,7 +186,7 @@ public final class StateAudit {
                     : "the hash differs: expected " + forest.root() + ", found " + root.hash();
         }
 
-        /** Compares the stored runs if they have at most so many blocks. */
+        /** Compares the stored runs if they have at most this many blocks. */
         void checkStored(long end) throws IOException {
             Forest found = stored;
             if (found == null || found.point().blocks() > end) {

@@ -21,10 +21,10 @@ import java.util.Objects;
  * <p>Threading: one thread at a time.
  */
 record TableEntries(Ledger ledger, TableName table, Merges merges) {
-    /** A step ends after so many entries of all tables. */
+    /** A step ends after this many entries of all tables. */
     private static final long STEP_ENTRIES_MAX = 1 << 20;
 
-    /** A step ends after so many bytes of positions. */
+    /** A step ends after this many bytes of positions. */
     private static final long STEP_BYTES_MAX = 4 << 20;
 
     /** So few blocks are read with a small buffer. */
@@ -85,7 +85,7 @@ record TableEntries(Ledger ledger, TableName table, Merges merges) {
         return records;
     }
 
-    /** The point before the first block with an entry of the table, or after so many blocks if that is earlier. */
+    /** The point before the first block with an entry of the table, or after this many blocks if that is earlier. */
     LedgerPoint unchangedUntil(LedgerPoint from, long blocks) throws IOException {
         LedgerPoint point = from;
         try (LedgerCursor cursor = cursor(from, blocks)) {

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 final class TableProver {
     private static final Logger LOG = LoggerFactory.getLogger(TableProver.class);
 
-    /** The leader writes a root after so many entries of the ledger. */
+    /** The leader writes a root after this many entries of the ledger. */
     private static final long ROOT_ENTRIES = 100_000;
 
     /** If the runs lack more entries, a request does not wait for them. */
@@ -178,7 +178,7 @@ final class TableProver {
         return entry;
     }
 
-    /** Whether the newest true root is the table's state after so many blocks. */
+    /** Whether the newest true root is the table's state after this many blocks. */
     private boolean isCurrent(long blocks) throws IOException {
         return roots.validFor(roots.newestSequence(), blocks) >= blocks;
     }
@@ -248,7 +248,7 @@ final class TableProver {
         });
     }
 
-    /** Does a part of the work for a root that covers so many blocks. Returns whether there is more. */
+    /** Does a part of the work for a root that covers this many blocks. Returns whether there is more. */
     boolean build(long blocks) throws IOException {
         return locked(() -> {
             if (catchUp()) {
@@ -274,7 +274,7 @@ final class TableProver {
 
     // ---- Proofs
 
-    /** @param needed the proof must confirm at least so many blocks */
+    /** @param needed the proof must confirm at least this many blocks */
     StateProof prove(StateQuestion question, int limit, long needed, Runnable beforeReading) throws IOException {
         PageProver prover = confirmed(needed);
         try {

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 final class TableRuns {
     private static final Logger LOG = LoggerFactory.getLogger(TableRuns.class);
 
-    /** After a crash, an open reads at most about so many entries again. */
+    /** After a crash, an open reads at most about this many entries again. */
     private static final long UNSAVED_MAX = 1_000_000;
 
     private final LedgerState state;
@@ -81,7 +81,7 @@ final class TableRuns {
         saveIfDue();
     }
 
-    /** The newest runs, with at least so many blocks. They stay with this object. */
+    /** The newest runs, with at least this many blocks. They stay with this object. */
     Forest reach(long blocks) throws IOException {
         while (tip().point().blocks() < blocks) {
             step(blocks);
@@ -90,7 +90,7 @@ final class TableRuns {
     }
 
     /**
-     * The runs after so many blocks; the caller releases them. Runs are never split, so the result is null if both the
+     * The runs after this many blocks; the caller releases them. Runs are never split, so the result is null if both the
      * newest runs and the older ones have later entries.
      */
     @Nullable
@@ -114,7 +114,7 @@ final class TableRuns {
     }
 
     /**
-     * The point before the table's next entry, or after so many blocks if that is earlier.
+     * The point before the table's next entry, or after this many blocks if that is earlier.
      *
      * @param count the number of the table's entries before {@code from}
      */

@@ -267,7 +267,7 @@ final class Checkpointer {
         return signAgain(covering(other.treeSize()), other.treeSize(), other.root());
     }
 
-    /** Signs a tree of at least so many blocks, with a confirmation. The anchor never gets that line. */
+    /** Signs a tree of at least this many blocks, with a confirmation. The anchor never gets that line. */
     Checkpoint confirm(StateConfirmation confirmation, long blocks) throws IOException {
         Checkpoint known = covering(blocks);
         return confirm(known, known, confirmation);

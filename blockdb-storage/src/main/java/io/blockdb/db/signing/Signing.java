@@ -228,7 +228,7 @@ public final class Signing {
         return checkpointer.cosign(other, confirmation);
     }
 
-    /** A checkpoint of at least so many blocks, with a confirmation that the caller has checked. */
+    /** A checkpoint of at least this many blocks, with a confirmation that the caller has checked. */
     public Checkpoint confirm(StateConfirmation confirmation, long blocks) throws IOException {
         requireReplication();
         return checkpointer.confirm(confirmation, blocks);

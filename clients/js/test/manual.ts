@@ -25,8 +25,8 @@ describe("the manual", { timeout: 120_000 }, () => {
     );
   });
 
-  test("the examples of the project's README run", async () => {
-    await runBlocks("README.md");
+  test("the examples of the tutorial run", async () => {
+    await runBlocks("docs/tutorial.md");
   });
 
   test("a page of another origin writes and reads verified in Chromium", async (t) => {

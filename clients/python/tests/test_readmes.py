@@ -1,4 +1,4 @@
-"""Runs the Python blocks of the READMEs in an empty directory, so that they stay correct."""
+"""Runs the Python blocks of the manual in an empty directory, so that they stay correct."""
 
 import os
 import re
@@ -12,7 +12,7 @@ import pytest
 from support import ROOT, Asked, Server
 
 
-@pytest.mark.parametrize("page", ["README.md", "clients/python/README.md"])
+@pytest.mark.parametrize("page", ["docs/tutorial.md", "clients/python/README.md"])
 def test_the_examples_run(page: str, server: Server, certificates: Path, tmp_path: Path) -> None:
     blocks = re.findall(r"^```python\n(.*?)^```$", (ROOT / page).read_text(encoding="utf-8"), re.M | re.S)
     assert blocks

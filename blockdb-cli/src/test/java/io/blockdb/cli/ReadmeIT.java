@@ -17,10 +17,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of the README in a shell, block by block, so that the README stays correct. */
+/** Runs the marked blocks of the README and of the tutorial in a shell, so that both stay correct. */
 final class ReadmeIT {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Path DISTRIBUTION = ROOT.resolve("target/blockdb");
+    private static final String TUTORIAL = "docs/tutorial.md";
 
     @TempDir
     private Path temp;
@@ -31,8 +32,10 @@ final class ReadmeIT {
     void firstScreenShowsTheRealOutput() throws Exception {
         StringBuilder script = new StringBuilder("set -eu\ncd '" + temp + "'\nmkdir target\n");
         StringBuilder shown = new StringBuilder();
-        for (String line :
-                blocks("<!-- first screen -->", "console").get(0).lines().toList()) {
+        for (String line : blocks("README.md", "<!-- first screen -->", "console")
+                .get(0)
+                .lines()
+                .toList()) {
             if (line.startsWith("$ ")) {
                 script.append(line.substring(2)).append('\n');
             } else if (!line.endsWith("…")) {
@@ -54,9 +57,9 @@ final class ReadmeIT {
         assumeTrue(
                 Files.exists(ROOT.resolve(".git")) && run("sh", "-c", "git -C '" + ROOT + "' log -1").exit == 0,
                 "the walk-through reads the history of a git clone");
-        List<String> blocks = blocks("<!-- walk-through -->", "sh");
+        List<String> blocks = blocks(TUTORIAL, "<!-- walk-through -->", "sh");
         assertEquals(13, blocks.size(), "blocks of the walk-through");
-        // Replaces the README's target/ by a folder of this test, so that existing files there do not matter.
+        // Replaces the tutorial's target/ by a folder of this test, so that existing files there do not matter.
         Files.createDirectories(temp.resolve("target"));
         String script = "set -eu\ncd '" + ROOT + "'\n"
                 + String.join("\n", blocks).replace("target/", temp.resolve("target") + "/");
@@ -79,7 +82,8 @@ final class ReadmeIT {
 
     @Test
     void exampleRunsUnchanged() throws Exception {
-        String example = blocks("<!-- example -->", "java").get(0).replace("target/example", temp + "/example");
+        String example =
+                blocks(TUTORIAL, "<!-- example -->", "java").get(0).replace("target/example", temp + "/example");
         Path source = Files.writeString(temp.resolve("Example.java"), example);
 
         Outcome outcome = run("java", "-cp", DISTRIBUTION.resolve("lib") + "/*", source.toString());
@@ -91,14 +95,14 @@ final class ReadmeIT {
         assertTrue(outcome.out.contains("valid: true"), outcome.out);
     }
 
-    /** Returns the fenced blocks of the README that follow a mark. */
-    private static List<String> blocks(String mark, String language) throws IOException {
+    /** Returns the fenced blocks of a page that follow a mark. */
+    private static List<String> blocks(String page, String mark, String language) throws IOException {
         List<String> blocks = new ArrayList<>();
-        String readme = Files.readString(ROOT.resolve("README.md"));
+        String text = Files.readString(ROOT.resolve(page));
         String fence = mark + "\n```" + language + "\n";
-        for (int at = readme.indexOf(fence); at >= 0; at = readme.indexOf(fence, at + 1)) {
+        for (int at = text.indexOf(fence); at >= 0; at = text.indexOf(fence, at + 1)) {
             int from = at + fence.length();
-            blocks.add(readme.substring(from, readme.indexOf("```", from)));
+            blocks.add(text.substring(from, text.indexOf("```", from)));
         }
         return blocks;
     }

@@ -60,8 +60,8 @@ public final class ServerSettings {
         return new String[] {
             "  --token-file FILE      file with the token that identifies you; default: $BLOCKDB_TOKEN itself",
             "  --tls-ca FILE          trust only certificates of this authority (PEM); default: Java's",
-            "  --tls-cert FILE, --tls-key FILE",
-            "                         the client certificate and its private key (PEM)",
+            "  --tls-cert FILE        the client's certificate (PEM)",
+            "  --tls-key FILE         the private key of that certificate (PEM)",
             "  --timeout SECONDS      how long to wait for an answer (default 30; slow commands, such as",
             "                         verify and backup, wait without a limit by default)",
             "",

@@ -1,12 +1,17 @@
 import { mkdir, open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import type { CheckpointStore } from "./trust.js";
+
+/** @import { CheckpointStore } from "./types.js" */
 
 /** A lock is held for one small write. An older one was left by a process that has died. */
 const ABANDONED_AFTER_MS = 30_000;
 
-function undefinedIf(code: string): (error: NodeJS.ErrnoException) => undefined {
+/**
+ * @param {string} code
+ * @returns {(error: NodeJS.ErrnoException) => undefined}
+ */
+function undefinedIf(code) {
   return (error) => {
     if (error.code !== code) {
       throw error;
@@ -14,8 +19,15 @@ function undefinedIf(code: string): (error: NodeJS.ErrnoException) => undefined 
   };
 }
 
-/** Runs a function while no other one, in any process, holds the same lock file. */
-async function locked<T>(lock: string, work: () => Promise<T>): Promise<T> {
+/**
+ * Runs a function while no other one, in any process, holds the same lock file.
+ *
+ * @template T
+ * @param {string} lock
+ * @param {() => Promise<T>} work
+ * @returns {Promise<T>}
+ */
+async function locked(lock, work) {
   while (!(await writeFile(lock, "", { flag: "wx" }).then(() => true, undefinedIf("EEXIST")))) {
     const held = await stat(lock).catch(undefinedIf("ENOENT"));
     if (held && Math.abs(Date.now() - held.mtimeMs) > ABANDONED_AFTER_MS) {
@@ -31,8 +43,13 @@ async function locked<T>(lock: string, work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Syncs a file after writing a text to it, or a directory. */
-async function sync(path: string, text?: string): Promise<void> {
+/**
+ * Syncs a file after writing a text to it, or a directory.
+ *
+ * @param {string} path
+ * @param {string} [text]
+ */
+async function sync(path, text) {
   const file = await open(path, text === undefined ? "r" : "w");
   try {
     if (text !== undefined) {
@@ -47,19 +64,32 @@ async function sync(path: string, text?: string): Promise<void> {
 /**
  * Keeps the checkpoint of each ledger in the file `<ledger id>.checkpoint` of a directory, which several processes may share.
  * A new checkpoint is synced and then renamed, so a crash leaves the old one or the new one.
+ *
+ * @implements {CheckpointStore}
  */
-export class FileCheckpointStore implements CheckpointStore {
-  readonly #directory: string;
+export class FileCheckpointStore {
+  #directory;
 
-  constructor(directory: string) {
+  /** @param {string} directory */
+  constructor(directory) {
     this.#directory = resolve(directory);
   }
 
-  load(ledgerId: string): Promise<string | undefined> {
+  /**
+   * @param {string} ledgerId
+   * @returns {Promise<string | undefined>}
+   */
+  load(ledgerId) {
     return readFile(this.#file(ledgerId), "utf8").catch(undefinedIf("ENOENT"));
   }
 
-  async replace(ledgerId: string, expected: string | undefined, next: string): Promise<boolean> {
+  /**
+   * @param {string} ledgerId
+   * @param {string | undefined} expected
+   * @param {string} next
+   * @returns {Promise<boolean>}
+   */
+  async replace(ledgerId, expected, next) {
     const file = this.#file(ledgerId);
     await mkdir(this.#directory, { recursive: true });
     return locked(`${file}.lock`, async () => {
@@ -76,7 +106,11 @@ export class FileCheckpointStore implements CheckpointStore {
     });
   }
 
-  #file(ledgerId: string): string {
+  /**
+   * @param {string} ledgerId
+   * @returns {string}
+   */
+  #file(ledgerId) {
     return join(this.#directory, `${ledgerId}.checkpoint`);
   }
 }

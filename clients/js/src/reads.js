@@ -1,91 +1,61 @@
-import { type Bytes, compare, Fields, toBytes, toKey } from "./codec.js";
-import { type Entry, readEntry, readFound } from "./entry.js";
+import { compare, Fields, toBytes, toKey } from "./codec.js";
+import { readEntry, readFound } from "./entry.js";
 import { absentIf, UnprovedError } from "./errors.js";
-import { type Call, type CallOptions, type Http, keyRoute, type Query } from "./http.js";
-import type { Trust } from "./trust.js";
+import { keyRoute } from "./http.js";
 import { equal } from "./verifier/bytes.js";
 import { isPresent } from "./verifier/state.js";
 
-/** An earlier state: the height of a block, a time, or with shards a cut such as "12.40.7". */
-export type At = number | Date | string;
+/**
+ * @import { Entry } from "./entry.js"
+ * @import { Http } from "./http.js"
+ * @import { Trust } from "./trust.js"
+ * @import { At, Bytes, Call, FindOptions, GetOptions, Group, GroupOptions } from "./types.js"
+ * @import { ListOptions, Page, Query, Range, ReadOptions, ScanOptions } from "./types.js"
+ */
 
-export interface ReadOptions extends CallOptions {
-  /** Default: "default". */
-  table?: string;
-  /** Whether each entry must be proved. Default: whether the client has keys. */
-  verify?: boolean;
-}
-
-export interface GetOptions extends ReadOptions {
-  at?: At;
-}
-
-export interface ListOptions extends ReadOptions {
-  /** How many entries one request brings, at most 1,000. */
-  pageSize?: number;
-}
-
-export interface Range {
-  prefix?: Bytes;
-  /** The first key. */
-  from?: Bytes;
-  /** The key behind the last one. */
-  to?: Bytes;
-}
-
-export interface ScanOptions extends ListOptions, GetOptions, Range {
-  reverse?: boolean;
-}
-
-export interface FindOptions extends ListOptions, GetOptions {
-  /** A condition on the JSON values, such as `city = "Basel" and total > 100`. */
-  where?: string;
-  /** Fields to sort by, such as "date:desc". */
-  order?: string;
-  /** How many entries the server may read before it gives up. */
-  scanLimit?: number;
-}
-
-export interface GroupOptions extends Omit<FindOptions, "order"> {
-  groupBy?: string;
-  sum?: string;
-  min?: string;
-  max?: string;
-}
-
-export interface Group {
-  count: number;
-  /** By names such as "sum(total)". Numbers are strings with all their digits. */
-  values: Record<string, string | boolean | null>;
-}
-
-export interface Page<T> {
-  items: T[];
-  cursor?: string;
-}
-
-/** Whether an entry of a list answers the question, given the entry before it. */
-type Fits = (entry: Entry, previous?: Entry) => boolean;
+/**
+ * Whether an entry of a list answers the question, given the entry before it.
+ *
+ * @typedef {(entry: Entry, previous?: Entry) => boolean} Fits
+ */
 
 /** How many receipts of a list are fetched at the same time. */
 const PROOFS_AT_ONCE = 8;
 
-const moment = (at?: At) => (at instanceof Date ? at.toISOString() : at);
+/** @param {At} [at] */
+const moment = (at) => (at instanceof Date ? at.toISOString() : at);
 
-/** A text for a condition of `find`. Put input from users into a condition only with this. */
-export function quote(text: string): string {
+/**
+ * A text for a condition of `find`. Put input from users into a condition only with this.
+ *
+ * @param {string} text
+ * @returns {string}
+ */
+export function quote(text) {
   return `'${text.replaceAll("'", "''")}'`;
 }
 
-export function startsWith(key: Uint8Array, prefix?: Uint8Array): boolean {
+/**
+ * @param {Uint8Array} key
+ * @param {Uint8Array} [prefix]
+ * @returns {boolean}
+ */
+export function startsWith(key, prefix) {
   return !prefix || equal(key.subarray(0, prefix.length), prefix);
 }
 
-/** The bounds of a scan as bytes, and the test that a list keeps to them and to its order. */
-export function rangeOf(range: Range, reverse = false) {
-  const bound = (name: keyof Range) => (range[name] === undefined ? undefined : toBytes(range[name], name));
+/**
+ * The bounds of a scan as bytes, and the test that a list keeps to them and to its order.
+ *
+ * @param {Range} range
+ * @param {boolean} [reverse]
+ */
+export function rangeOf(range, reverse = false) {
+  /** @param {keyof Range} name */
+  const bound = (name) => (range[name] === undefined ? undefined : toBytes(range[name], name));
   const [prefix, from, to] = [bound("prefix"), bound("from"), bound("to")];
-  const fits: Fits = ({ key }, previous) =>
+  /** @type {Fits} */
+  const fits = ({ key }, previous) =>
     startsWith(key, prefix) &&
     (!from || compare(key, from) >= 0) &&
     (!to || compare(key, to) < 0) &&
@@ -93,7 +63,13 @@ export function rangeOf(range: Range, reverse = false) {
   return { bounds: { prefix, from, to }, fits };
 }
 
-export function readPage(page: Fields, name: string, known: Parameters<typeof readEntry>[1]): Page<Entry> {
+/**
+ * @param {Fields} page
+ * @param {string} name
+ * @param {Parameters<typeof readEntry>[1]} known
+ * @returns {Page<Entry>}
+ */
+export function readPage(page, name, known) {
   const ledgerId = page.has("cut") ? undefined : page.textIfAny("ledger_id");
   return {
     items: page.list(name).map((item) => readEntry(item, { ledgerId, ...known })),
@@ -101,21 +77,31 @@ export function readPage(page: Fields, name: string, known: Parameters<typeof re
   };
 }
 
-async function* pages<T>(fetchPage: (cursor?: string) => Promise<Page<T> | undefined>): AsyncGenerator<T[]> {
-  let page: Page<T> | undefined;
+/**
+ * @template T
+ * @param {(cursor?: string) => Promise<Page<T> | undefined>} fetchPage
+ * @returns {AsyncGenerator<T[]>}
+ */
+async function* pages(fetchPage) {
+  /** @type {Page<T> | undefined} */
+  let page;
   do {
     page = await fetchPage(page?.cursor);
     yield page?.items ?? [];
   } while (page?.cursor !== undefined);
 }
 
-/** The entries of all pages. With `prove`, each one is proved, and must fit the question. */
-export async function* listing(
-  fetchPage: (cursor?: string) => Promise<Page<Entry> | undefined>,
-  prove: ((entry: Entry) => Promise<Entry>) | undefined,
-  fits: Fits,
-): AsyncGenerator<Entry, void> {
-  let previous: Entry | undefined;
+/**
+ * The entries of all pages. With `prove`, each one is proved, and must fit the question.
+ *
+ * @param {(cursor?: string) => Promise<Page<Entry> | undefined>} fetchPage
+ * @param {((entry: Entry) => Promise<Entry>) | undefined} prove
+ * @param {Fits} fits
+ * @returns {AsyncGenerator<Entry, void>}
+ */
+export async function* listing(fetchPage, prove, fits) {
+  /** @type {Entry | undefined} */
+  let previous;
   for await (const items of pages(fetchPage)) {
     if (!prove) {
       yield* items;
@@ -138,25 +124,36 @@ export async function* listing(
 
 /** The reads outside of transactions. */
 export class Reads {
-  readonly #http: Http;
-  readonly #trust?: Trust;
-  readonly #receiptsSuffice: boolean;
+  #http;
+  #trust;
+  #receiptsSuffice;
 
-  constructor(http: Http, trust: Trust | undefined, receiptsSuffice: boolean) {
+  /**
+   * @param {Http} http
+   * @param {Trust | undefined} trust
+   * @param {boolean} receiptsSuffice
+   */
+  constructor(http, trust, receiptsSuffice) {
     this.#receiptsSuffice = receiptsSuffice;
     this.#http = http;
     this.#trust = trust;
   }
 
-  trust(): Trust {
+  /** @returns {Trust} */
+  trust() {
     if (!this.#trust) {
       throw new TypeError("nothing can be verified without the ledger's public keys: give the client the option keys");
     }
     return this.#trust;
   }
 
-  /** The function that proves the entries of a call; undefined if the call verifies nothing. */
-  prover({ verify = this.#trust !== undefined, signal }: ReadOptions): ((entry: Entry) => Promise<Entry>) | undefined {
+  /**
+   * The function that proves the entries of a call; undefined if the call verifies nothing.
+   *
+   * @param {ReadOptions} options
+   * @returns {((entry: Entry) => Promise<Entry>) | undefined}
+   */
+  prover({ verify = this.#trust !== undefined, signal }) {
     if (verify && !this.#receiptsSuffice) {
       throw new TypeError(
         "no proof of state covers find, watch or a read in a transaction: pass verify: false to take the server's word",
@@ -166,7 +163,12 @@ export class Reads {
     return trust && ((entry) => trust.confirm(entry, signal));
   }
 
-  async get(given: Bytes, options: GetOptions): Promise<Entry | undefined> {
+  /**
+   * @param {Bytes} given
+   * @param {GetOptions} options
+   * @returns {Promise<Entry | undefined>}
+   */
+  async get(given, options) {
     const { table = "default", at, signal } = options;
     const key = toKey(given);
     const prove = this.prover(options);
@@ -203,17 +205,32 @@ export class Reads {
     return entry;
   }
 
-  scan(options: ScanOptions): AsyncGenerator<Entry, void> {
+  /**
+   * @param {ScanOptions} options
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  scan(options) {
     const { bounds, fits } = rangeOf(options, options.reverse);
     return this.#entries("scan", { ...bounds, reverse: options.reverse }, options, fits);
   }
 
-  find(options: FindOptions): AsyncGenerator<Entry, void> {
+  /**
+   * @param {FindOptions} options
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  find(options) {
     const { where, order, scanLimit } = options;
     return this.#entries("find", { where, order, scan_limit: scanLimit }, options, () => true);
   }
 
-  #entries(path: string, query: Query, options: FindOptions, fits: Fits): AsyncGenerator<Entry, void> {
+  /**
+   * @param {string} path
+   * @param {Query} query
+   * @param {FindOptions} options
+   * @param {Fits} fits
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  #entries(path, query, options, fits) {
     const { table = "default", at } = options;
     return listing(
       (cursor) =>
@@ -223,7 +240,12 @@ export class Reads {
     );
   }
 
-  history(given: Bytes, options: ListOptions): AsyncGenerator<Entry, void> {
+  /**
+   * @param {Bytes} given
+   * @param {ListOptions} options
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  history(given, options) {
     const { table = "default", pageSize: limit, signal } = options;
     const key = toKey(given);
     return listing(
@@ -238,17 +260,25 @@ export class Reads {
     );
   }
 
-  async *groups(options: GroupOptions): AsyncGenerator<Group, void> {
+  /**
+   * @param {GroupOptions} options
+   * @returns {AsyncGenerator<Group, void>}
+   */
+  async *groups(options) {
     const { where, groupBy, sum, min, max, scanLimit, verify = this.#trust !== undefined } = options;
     if (verify) {
       throw new TypeError("no receipt proves a group or a sum: pass verify: false to take the server's word");
     }
     const query = { where, group_by: groupBy, sum, min, max, scan_limit: scanLimit };
-    const read = (text: string): Page<Group> => {
+    /**
+     * @param {string} text
+     * @returns {Page<Group>}
+     */
+    const read = (text) => {
       const page = Fields.ofSuccess(text, String);
       const items = page.list("groups").map((group) => ({
         count: Number(group.text("count", /^\d+$/)),
-        values: new Fields(group.all.values).all as Group["values"],
+        values: /** @type {Group["values"]} */ (new Fields(group.all.values).all),
       }));
       return { items, cursor: page.textIfAny("cursor") };
     };
@@ -258,13 +288,27 @@ export class Reads {
   }
 }
 
-/** A cursor contains its moment, so only the first page names one. */
-function pageCall(path: string, query: Query, { table, pageSize, at, signal }: FindOptions, cursor?: string): Call {
+/**
+ * A cursor contains its moment, so only the first page names one.
+ *
+ * @param {string} path
+ * @param {Query} query
+ * @param {FindOptions} options
+ * @param {string} [cursor]
+ * @returns {Call}
+ */
+function pageCall(path, query, { table, pageSize, at, signal }, cursor) {
   const position = cursor === undefined ? { at: moment(at) } : { cursor };
   return { path, query: { ...query, table, encoding: "base64", limit: pageSize, ...position }, signal };
 }
 
-/** Whether a proved entry is not above the height that was asked for. With shards, a time or a cut may include later blocks. */
-function isWithin(entry: Entry, at?: At): boolean {
+/**
+ * Whether a proved entry is not above the height that was asked for. With shards, a time or a cut may include later blocks.
+ *
+ * @param {Entry} entry
+ * @param {At} [at]
+ * @returns {boolean}
+ */
+function isWithin(entry, at) {
   return typeof at !== "number" || Number(entry.height) <= at;
 }

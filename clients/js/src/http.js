@@ -8,58 +8,45 @@ import {
   UnreachableError,
 } from "./errors.js";
 
-export interface HttpOptions {
-  /** An API token, or a function that is called before each attempt and may return a renewed one. */
-  token?: string | (() => string | Promise<string>);
-  /** The name and the password of a principal, instead of a token. */
-  login?: { username: string; password: string };
-  /** Sends the requests instead of the global `fetch`, for example with certificates of your own. */
-  fetch?: (url: string, init: RequestInit) => Promise<Response>;
-  /** How many milliseconds one attempt may take. Default: 15,000. */
-  timeout?: number;
-  /** No attempt starts later than this many milliseconds after the first one. Default: 60,000. */
-  retryFor?: number;
-  /** A longer answer is refused. Default: 64 MiB. */
-  maxAnswerBytes?: number;
-}
-
-export interface CallOptions {
-  /** Ends the call with the signal's reason. A write that may have arrived ends with an `OutcomeUnknownError`. */
-  signal?: AbortSignal;
-}
-
-export type Query = Record<string, string | number | boolean | Uint8Array | undefined>;
-
-export interface Call extends CallOptions {
-  /** Below /api/v1/. */
-  path: string;
-  query?: Query;
-  /** Makes it a POST. */
-  body?: object;
-  headers?: Record<string, string>;
-  /** Whether the call writes, and if so, whether it may arrive twice. */
-  write?: "repeatable" | "once";
-  retryFor?: number;
-  requestId?: string;
-}
+/** @import { Call, HttpOptions, Query } from "./types.js" */
 
 /** Failures of Node's fetch before it has sent anything. A browser does not tell, so there each request may have arrived. */
 const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/;
 const NO_HANDSHAKE = /CERT|^UNABLE_TO_VERIFY|^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
 const TIMER_MAX = 2 ** 31 - 1;
 
-/** The route of a key. The key travels in base64, because fetch removes segments such as ".." from a path. */
-export function keyRoute(route: string, table: string, key: Uint8Array, query: Query = {}): Call {
+/**
+ * The route of a key. The key travels in base64, because fetch removes segments such as ".." from a path.
+ *
+ * @param {string} route
+ * @param {string} table
+ * @param {Uint8Array} key
+ * @param {Query} [query]
+ * @returns {Call}
+ */
+export function keyRoute(route, table, key, query = {}) {
   return { path: `${route}/${encodeURIComponent(toBase64(key))}`, query: { table, encoding: "base64", ...query } };
 }
 
-/** Whether the server, or a proxy before it, cannot answer now but may soon. */
-export function isPassing({ status, reason }: RefusedError): boolean {
+/**
+ * Whether the server, or a proxy before it, cannot answer now but may soon.
+ *
+ * @param {RefusedError} refusal
+ * @returns {boolean}
+ */
+export function isPassing({ status, reason }) {
   return [408, 429, 502, 503, 504].includes(status) || reason === "TRANSACTION_BUSY";
 }
 
-/** Reads the body of an answer that is no success. */
-export function refusalOf(status: number, text: string, retryAfter?: string | null): RefusedError {
+/**
+ * Reads the body of an answer that is no success.
+ *
+ * @param {number} status
+ * @param {string} text
+ * @param {string | null} [retryAfter]
+ * @returns {RefusedError}
+ */
+export function refusalOf(status, text, retryAfter) {
   const wait = /^\d+$/.test(retryAfter ?? "") ? Number(retryAfter) * 1000 : undefined;
   try {
     const fields = new Fields(parseJson(text));
@@ -71,7 +58,7 @@ export function refusalOf(status: number, text: string, retryAfter?: string | nu
       code: reason === "NO_SUCH_PATH" ? "HTTP" : fields.text("error"),
       message: fields.text("message"),
       reason,
-      operations: (operations as unknown[]).map(Number),
+      operations: /** @type {unknown[]} */ (operations).map(Number),
       currentSequence: fields.countIfAny("current_sequence"),
       retrySafe: retry_safe !== false,
       retryAfter: wait,
@@ -89,15 +76,21 @@ export function refusalOf(status: number, text: string, retryAfter?: string | nu
 
 /** The pauses between attempts. They double, and half of each is random, so that clients do not return together. */
 export class Backoff {
-  readonly #end: number;
+  #end;
   #next = 50;
 
-  constructor(retryFor: number) {
+  /** @param {number} retryFor */
+  constructor(retryFor) {
     this.#end = performance.now() + retryFor;
   }
 
-  /** Waits before the next attempt. Throws the failure if it is time to give up. */
-  async pauseAfter(failure: unknown, signal?: AbortSignal): Promise<void> {
+  /**
+   * Waits before the next attempt. Throws the failure if it is time to give up.
+   *
+   * @param {unknown} failure
+   * @param {AbortSignal} [signal]
+   */
+  async pauseAfter(failure, signal) {
     const asked = (failure instanceof RefusedError && failure.retryAfter) || 0;
     const pause = Math.max(asked, (this.#next * (1 + Math.random())) / 2);
     this.#next = Math.min(2 * this.#next, 2000);
@@ -105,11 +98,11 @@ export class Backoff {
     if (performance.now() + pause > this.#end) {
       throw failure;
     }
-    await new Promise<void>((resolve) => {
+    await new Promise((resolve) => {
       const wake = () => {
         clearTimeout(timer);
         signal?.removeEventListener("abort", wake);
-        resolve();
+        resolve(undefined);
       };
       const timer = setTimeout(wake, Math.min(pause, TIMER_MAX));
       signal?.addEventListener("abort", wake);
@@ -120,26 +113,40 @@ export class Backoff {
 
 /** One request and its answer. Whoever makes it must close it. */
 export class Exchange {
-  readonly #controller = new AbortController();
-  readonly #options: HttpOptions;
-  readonly #call: Call;
-  readonly server: string;
+  #controller = new AbortController();
+  #options;
+  #call;
+  server;
+  timeout;
 
-  constructor(server: string, call: Call, options: HttpOptions) {
+  /**
+   * @param {string} server
+   * @param {Call} call
+   * @param {HttpOptions} options
+   */
+  constructor(server, call, options) {
     call.signal?.throwIfAborted();
     this.server = server;
+    this.timeout = call.timeout;
     this.#call = call;
     this.#options = options;
     call.signal?.addEventListener("abort", this.close);
   }
 
-  readonly close = (): void => {
+  close = () => {
     this.#call.signal?.removeEventListener("abort", this.close);
     this.#controller.abort();
   };
 
-  /** Runs a step that waits for the network. Whatever ends it becomes an `UnreachableError`. */
-  async within<T>(milliseconds: number, step: () => Promise<T>): Promise<T> {
+  /**
+   * Runs a step that waits for the network. Whatever ends it becomes an `UnreachableError`.
+   *
+   * @template T
+   * @param {number} milliseconds
+   * @param {() => Promise<T>} step
+   * @returns {Promise<T>}
+   */
+  async within(milliseconds, step) {
     const late = () => this.#controller.abort(new Error(`no answer within ${milliseconds} ms`));
     const timer = setTimeout(late, Math.min(milliseconds, TIMER_MAX));
     try {
@@ -147,26 +154,35 @@ export class Exchange {
     } catch (error) {
       const cause = (error instanceof Error && error.cause) || error;
       const why = messageOf(cause) || codeOf(cause);
-      throw new UnreachableError(`${this.server}/api/v1/${this.#call.path.split("/")[0]}: ${why}`, cause);
+      throw new UnreachableError(`${this.#url(this.#call.path.replace(/(?<=.)\/.*/s, ""))}: ${why}`, cause);
     } finally {
       clearTimeout(timer);
     }
   }
 
-  request(authorization: string | undefined): Promise<Response> {
-    const { path, query = {}, body, headers, requestId } = this.#call;
+  /** @param {string} path */
+  #url(path) {
+    return path.startsWith("/") ? this.server + path : `${this.server}/api/v1/${path}`;
+  }
+
+  /**
+   * @param {string | undefined} authorization
+   * @returns {Promise<Response>}
+   */
+  request(authorization) {
+    const { query = {}, body, method = body ? "POST" : "GET", headers, requestId } = this.#call;
     const parameters = Object.entries(query).flatMap(([name, value]) =>
       value === undefined || value === false
         ? []
         : `${name}=${encodeURIComponent(value instanceof Uint8Array ? toBase64(value) : value)}`,
     );
     const send = this.#options.fetch ?? fetch;
-    return send(`${this.server}/api/v1/${path}${parameters.length > 0 ? "?" : ""}${parameters.join("&")}`, {
-      method: body ? "POST" : "GET",
-      body: body && JSON.stringify(body),
+    return send(`${this.#url(this.#call.path)}${parameters.length > 0 ? "?" : ""}${parameters.join("&")}`, {
+      method,
+      body: body instanceof Blob ? body : body && JSON.stringify(body),
       headers: {
         Accept: "application/json",
-        ...(body && { "Content-Type": "application/json" }),
+        ...(body && { "Content-Type": body instanceof Blob ? "application/octet-stream" : "application/json" }),
         ...(authorization && { Authorization: authorization }),
         ...(requestId && { "Idempotency-Key": requestId }),
         ...headers,
@@ -177,12 +193,22 @@ export class Exchange {
   }
 }
 
-function codeOf(cause: unknown): string {
+/**
+ * @param {unknown} cause
+ * @returns {string}
+ */
+function codeOf(cause) {
   return cause instanceof Error && "code" in cause ? String(cause.code) : "";
 }
 
-/** Judges a failed attempt: whether it may have been carried out, and whether another one may end differently. */
-function judge(failure: BlockDbError, call: Call): { arrived: boolean; useful: boolean } {
+/**
+ * Judges a failed attempt: whether it may have been carried out, and whether another one may end differently.
+ *
+ * @param {BlockDbError} failure
+ * @param {Call} call
+ * @returns {{ arrived: boolean; useful: boolean }}
+ */
+function judge(failure, call) {
   if (!(failure instanceof RefusedError)) {
     const code = codeOf(failure.cause);
     return { arrived: !NOT_CONNECTED.test(code) && !NO_HANDSHAKE.test(code), useful: !NO_HANDSHAKE.test(code) };
@@ -198,8 +224,12 @@ function judge(failure: BlockDbError, call: Call): { arrived: boolean; useful: b
 /**
  * Whether the ledger or the request itself has caused a refusal, so that no earlier attempt has written either. That a key
  * exists is not enough without a request id: a caller who may not read hears that also of the value of its own attempt.
+ *
+ * @param {BlockDbError} failure
+ * @param {Call} call
+ * @returns {boolean}
  */
-function isFinal(failure: BlockDbError, call: Call): boolean {
+function isFinal(failure, call) {
   return (
     failure instanceof RefusedError &&
     failure.code !== "HTTP" &&
@@ -212,14 +242,18 @@ function isFinal(failure: BlockDbError, call: Call): boolean {
 
 /** Sends calls to one of several servers, and repeats them if that is safe and useful. */
 export class Http {
-  readonly #servers: string[];
-  readonly #options: HttpOptions;
-  readonly timeout: number;
-  readonly retryFor: number;
-  readonly maxAnswerBytes: number;
+  #servers;
+  #options;
+  timeout;
+  retryFor;
+  maxAnswerBytes;
   #current = 0;
 
-  constructor(servers: readonly string[], options: HttpOptions) {
+  /**
+   * @param {readonly string[]} servers
+   * @param {HttpOptions} options
+   */
+  constructor(servers, options) {
     this.#servers = servers.map((server) => {
       if (!/^https?:\/\/[^?#@]+$/.test(server)) {
         throw new TypeError("an address must look like http://localhost:8080, without a query or a password");
@@ -238,7 +272,8 @@ export class Http {
     }
   }
 
-  async authorization(): Promise<string | undefined> {
+  /** @returns {Promise<string | undefined>} */
+  async authorization() {
     const { token, login } = this.#options;
     if (login) {
       return `Basic ${toBase64(toBytes(`${login.username}:${login.password}`, "the login"))}`;
@@ -250,19 +285,32 @@ export class Http {
     return text && `Bearer ${text}`;
   }
 
-  exchange(call: Call): Exchange {
+  /**
+   * @param {Call} call
+   * @returns {Exchange}
+   */
+  exchange(call) {
     return new Exchange(this.#servers[this.#current], call, this.#options);
   }
 
-  /** Moves on to the next server, unless another call has done so. */
-  avoid(server: string): void {
+  /**
+   * Moves on to the next server, unless another call has done so.
+   *
+   * @param {string} server
+   */
+  avoid(server) {
     if (this.#servers[this.#current] === server) {
       this.#current = (this.#current + 1) % this.#servers.length;
     }
   }
 
-  async bodyOf(response: Response): Promise<Uint8Array> {
-    const pieces: Uint8Array[] = [];
+  /**
+   * @param {Response} response
+   * @returns {Promise<Uint8Array>}
+   */
+  async bodyOf(response) {
+    /** @type {Uint8Array[]} */
+    const pieces = [];
     const reader = response.body?.getReader();
     let length = 0;
     for (let piece = await reader?.read(); piece?.value; piece = await reader?.read()) {
@@ -280,13 +328,27 @@ export class Http {
     return body;
   }
 
-  /** Like `send`, for an answer that is a JSON object with `success`. */
-  json<T>(call: Call, read: (fields: Fields) => T): Promise<T> {
+  /**
+   * Like `send`, for an answer that is a JSON object with `success`.
+   *
+   * @template T
+   * @param {Call} call
+   * @param {(fields: Fields) => T} read
+   * @returns {Promise<T>}
+   */
+  json(call, read) {
     return this.send(call, (text) => read(Fields.ofSuccess(text)));
   }
 
-  /** Sends a call until it is answered. Whatever `read` throws means that the answer is malformed. */
-  async send<T>(call: Call, read: (text: string) => T): Promise<T> {
+  /**
+   * Sends a call until it is answered. Whatever `read` throws means that the answer is malformed.
+   *
+   * @template T
+   * @param {Call} call
+   * @param {(text: string) => T} read
+   * @returns {Promise<T>}
+   */
+  async send(call, read) {
     const backoff = new Backoff(call.retryFor ?? this.retryFor);
     let mayHaveArrived = false;
     let renewed = false;
@@ -297,7 +359,7 @@ export class Http {
         try {
           return await this.#attempt(exchange, authorization, read);
         } catch (error) {
-          const failure = error as BlockDbError;
+          const failure = /** @type {BlockDbError} */ (error);
           const status = failure instanceof RefusedError ? failure.status : undefined;
           const { arrived, useful } = judge(failure, call);
           mayHaveArrived = arrived || (mayHaveArrived && !isFinal(failure, call));
@@ -321,11 +383,18 @@ export class Http {
     }
   }
 
-  async #attempt<T>(exchange: Exchange, authorization: string | undefined, read: (text: string) => T): Promise<T> {
+  /**
+   * @template T
+   * @param {Exchange} exchange
+   * @param {string | undefined} authorization
+   * @param {(text: string) => T} read
+   * @returns {Promise<T>}
+   */
+  async #attempt(exchange, authorization, read) {
     const [{ ok, status, headers }, body] = await exchange
-      .within(this.timeout, async () => {
+      .within(exchange.timeout ?? this.timeout, async () => {
         const response = await exchange.request(authorization);
-        return [response, await this.bodyOf(response)] as const;
+        return /** @type {const} */ ([response, await this.bodyOf(response)]);
       })
       .finally(exchange.close);
     if (status >= 400) {

@@ -8,90 +8,74 @@ import {
   StaleCheckpointError,
   UnprovedError,
 } from "./errors.js";
-import { type Call, type Http, keyRoute } from "./http.js";
+import { keyRoute } from "./http.js";
 import { checkBundle, parseBundle } from "./verifier/bundle.js";
 import { equal } from "./verifier/bytes.js";
 import {
   checkGrowth,
   checkSignatures,
   convictedKeys,
-  type Key,
   ledgerOf,
-  type Checkpoint as Note,
   parseCheckpoint,
   parseGrowth,
   parseSigners,
 } from "./verifier/checkpoint.js";
 import { LAYOUT_KEY, LAYOUT_TABLE, parseLayout, shardOf } from "./verifier/layout.js";
-import { checkParsed, parseReceipt, type Receipt } from "./verifier/receipt.js";
+import { checkParsed, parseReceipt } from "./verifier/receipt.js";
 import { Refused } from "./verifier/refused.js";
 import { keysIn } from "./verifier/saved.js";
-import { checkPage, type ProvedPage, parsePage, type Question } from "./verifier/state.js";
-import { checkWitnesses, type Policy } from "./verifier/witnesses.js";
+import { checkPage, parsePage } from "./verifier/state.js";
+import { checkWitnesses } from "./verifier/witnesses.js";
 
-/** Keeps the newest trusted checkpoint of each ledger, as the text of its signed note. */
-export interface CheckpointStore {
-  load(ledgerId: string): Promise<string | undefined>;
-  /** In one step: stores `next` if the store still has `expected`, and says whether it had. */
-  replace(ledgerId: string, expected: string | undefined, next: string): Promise<boolean>;
-}
+/**
+ * @import { Http } from "./http.js"
+ * @import { Bundle, Call, Checkpoint, CheckpointStore, TrustOptions } from "./types.js"
+ * @import { Key, Checkpoint as Note } from "./verifier/checkpoint.js"
+ * @import { Receipt } from "./verifier/receipt.js"
+ * @import { ProvedPage, Question } from "./verifier/state.js"
+ * @import { Policy } from "./verifier/witnesses.js"
+ */
 
-export interface TrustOptions {
-  /**
-   * The ledger's public keys, as `blockdb-cli key` prints them. With them, every read is verified. In a text, each line is a
-   * signer, or each paragraph if it has empty lines. In an array, each element is a signer.
-   */
-  keys?: string | readonly string[];
-  /** How many signers must have signed, in each ledger. Default: 1. */
-  threshold?: number;
-  /** Where the newest checkpoints are kept. Default: in memory, so that each run accepts the first one that it sees. */
-  checkpoints?: CheckpointStore;
-}
+/**
+ * The ledgers of a database in the order of the shards, and who may sign for them.
+ *
+ * @typedef {{ids: string[], signers: Key[][]}} Ledgers
+ */
 
-/** A signed state of a ledger. */
-export interface Checkpoint {
-  ledgerId: string;
-  /** The number of blocks. */
-  size: number;
-  note: string;
-}
-
-/** The proof that a transaction has written exactly these entries. It has no values. */
-export interface Bundle {
-  /** Anybody can check this text with the public keys. */
-  json: string;
-  writes: { table: string; key: Uint8Array; deleted: boolean; ledgerId: string; sequence: number; height: number }[];
-}
-
-/** The ledgers of a database in the order of the shards, and who may sign for them. */
-interface Ledgers {
-  ids: string[];
-  signers: Key[][];
-}
-
-interface Served {
-  text: string;
-  receipt: Receipt;
-}
+/** @typedef {{text: string, receipt: Receipt}} Served */
 
 /** The signatures of a checkpoint do not suffice. Other members of a cluster may add theirs. */
 class Unsigned extends UnprovedError {}
 
-function inMemory(): CheckpointStore {
-  const notes = new Map<string, string>();
+/** @returns {CheckpointStore} */
+function inMemory() {
+  /** @type {Map<string, string>} */
+  const notes = new Map();
   return {
     load: async (ledger) => notes.get(ledger),
     replace: async (ledger, expected, next) => notes.get(ledger) === expected && Boolean(notes.set(ledger, next)),
   };
 }
 
-/** Whether a refusal says that the ledger lacks something, and not only that the server cannot or may not answer. */
-function isDenial(error: unknown): boolean {
+/**
+ * Whether a refusal says that the ledger lacks something, and not only that the server cannot or may not answer.
+ *
+ * @param {unknown} error
+ * @returns {boolean}
+ */
+function isDenial(error) {
   return error instanceof RefusedError && error.status < 500 && ![401, 403, 408, 429].includes(error.status);
 }
 
-/** Turns a refusal of the verifier into the client's error. */
-function proving<T>(check: Promise<T>, evidence: string): Promise<T> {
+/**
+ * Turns a refusal of the verifier into the client's error.
+ *
+ * @template T
+ * @param {Promise<T>} check
+ * @param {string} evidence
+ * @returns {Promise<T>}
+ */
+function proving(check, evidence) {
   return check.catch((error) => {
     throw error instanceof Refused
       ? new UnprovedError(`the proof is not valid: ${error.message}`, evidence, error)
@@ -99,21 +83,33 @@ function proving<T>(check: Promise<T>, evidence: string): Promise<T> {
   });
 }
 
-async function cosignedIfNeeded<T>(prove: (cosigned: boolean) => Promise<T>): Promise<T> {
+/**
+ * @template T
+ * @param {(cosigned: boolean) => Promise<T>} prove
+ * @returns {Promise<T>}
+ */
+async function cosignedIfNeeded(prove) {
   return prove(false).catch((error) => (error instanceof Unsigned ? prove(true) : Promise.reject(error)));
 }
 
 /** What the client trusts: its keys, the layout of the shards, and the newest checkpoint of each ledger. */
 export class Trust {
-  readonly #http: Http;
-  readonly #keys: string[][];
-  readonly #threshold: number;
-  readonly #store: CheckpointStore;
-  #given?: Promise<Ledgers>;
-  #learned?: Ledgers;
-  #related: string[] = [];
+  #http;
+  #keys;
+  #threshold;
+  #store;
+  /** @type {Promise<Ledgers> | undefined} */
+  #given;
+  /** @type {Ledgers | undefined} */
+  #learned;
+  /** @type {string[]} */
+  #related = [];
 
-  constructor(http: Http, { keys = [], threshold = 1, checkpoints = inMemory() }: TrustOptions) {
+  /**
+   * @param {Http} http
+   * @param {TrustOptions} options
+   */
+  constructor(http, { keys = [], threshold = 1, checkpoints = inMemory() }) {
     this.#http = http;
     this.#keys = typeof keys === "string" ? keysIn(keys) : keys.map((signer) => keysIn(signer).flat());
     this.#threshold = threshold;
@@ -128,13 +124,18 @@ export class Trust {
     }
   }
 
-  /** The keys that the user has given, and their ledgers. */
-  given(): Promise<Ledgers> {
+  /**
+   * The keys that the user has given, and their ledgers.
+   *
+   * @returns {Promise<Ledgers>}
+   */
+  given() {
     this.#given ??= this.#parseKeys();
     return this.#given;
   }
 
-  async #parseKeys(): Promise<Ledgers> {
+  /** @returns {Promise<Ledgers>} */
+  async #parseKeys() {
     const signers = await parseSigners(this.#keys).catch((error) => {
       throw new TypeError(`the option keys is wrong: ${messageOf(error)}`);
     });
@@ -150,8 +151,13 @@ export class Trust {
 
   // ---- Which ledgers there are
 
-  /** Fails if an answer without a proof comes from another database. This finds mistakes, not lies. */
-  async checkRelated(ledger: string | undefined, signal?: AbortSignal): Promise<void> {
+  /**
+   * Fails if an answer without a proof comes from another database. This finds mistakes, not lies.
+   *
+   * @param {string | undefined} ledger
+   * @param {AbortSignal} [signal]
+   */
+  async checkRelated(ledger, signal) {
     const { ids } = await this.given();
     if (ledger !== undefined && !ids.includes(ledger) && !this.#related.includes(ledger)) {
       this.#related = (await this.#layout(false, signal))?.ids ?? [];
@@ -161,8 +167,13 @@ export class Trust {
     }
   }
 
-  /** The layout as the server shows it, not yet proved; undefined if it says that there are no shards. */
-  async #layout(cosigned: boolean, signal?: AbortSignal) {
+  /**
+   * The layout as the server shows it, not yet proved; undefined if it says that there are no shards.
+   *
+   * @param {boolean} cosigned
+   * @param {AbortSignal} [signal]
+   */
+  async #layout(cosigned, signal) {
     const call = { ...keyRoute("receipt", LAYOUT_TABLE, LAYOUT_KEY, { cosigned }), signal };
     const served = await this.#fetch(call).catch(absentIf("NotFound", "Forbidden"));
     const firstKeys = served ? await proving(parseLayout(served.receipt), served.text) : [];
@@ -175,8 +186,13 @@ export class Trust {
     return served && { served, firstKeys, ids };
   }
 
-  /** The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards. */
-  async #ledgers(signal?: AbortSignal): Promise<Ledgers> {
+  /**
+   * The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards.
+   *
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Ledgers>}
+   */
+  async #ledgers(signal) {
     const given = await this.given();
     this.#learned ??= await cosignedIfNeeded(async (cosigned) => {
       const layout = await this.#layout(cosigned, signal);
@@ -191,28 +207,41 @@ export class Trust {
     return this.#learned;
   }
 
-  /** The ledgers in the order of the shards. */
-  async ledgerIds(signal?: AbortSignal): Promise<string[]> {
+  /**
+   * The ledgers in the order of the shards.
+   *
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<string[]>}
+   */
+  async ledgerIds(signal) {
     return (await this.#ledgers(signal)).ids;
   }
 
   // ---- Receipts and bundles
 
-  #fetch(call: Call): Promise<Served> {
+  /**
+   * @param {Call} call
+   * @returns {Promise<Served>}
+   */
+  #fetch(call) {
     return this.#http.send(call, (text) => ({ text, receipt: parseReceipt(text) }));
   }
 
-  /** Proves the entry of a key with this sequence, or its newest one. Undefined if the server says that there is none. */
-  async entry(
-    table: string,
-    key: Uint8Array,
-    sequence?: number,
-    signal?: AbortSignal,
-    witnesses?: Policy,
-  ): Promise<Entry | undefined> {
+  /**
+   * Proves the entry of a key with this sequence, or its newest one. Undefined if the server says that there is none.
+   *
+   * @param {string} table
+   * @param {Uint8Array} key
+   * @param {number} [sequence]
+   * @param {AbortSignal} [signal]
+   * @param {Policy} [witnesses]
+   * @returns {Promise<Entry | undefined>}
+   */
+  async entry(table, key, sequence, signal, witnesses) {
     const { ids, signers } = await this.#ledgers(signal);
     const ledger = ids[table.startsWith("_") ? 0 : await shardOf(table, key, ids.length)];
-    const prove = async (cosigned: boolean) => {
+    /** @param {boolean} cosigned */
+    const prove = async (cosigned) => {
       // Witnesses cosign only from time to time, so their checkpoint may be older than the remembered one.
       const before = witnesses ? undefined : await this.#remembered(ledger);
       const call = {
@@ -237,8 +266,16 @@ export class Trust {
     return this.#caughtUp(prove, ledger, signers, signal);
   }
 
-  /** Proves once more if the first answer is older than the remembered checkpoint. */
-  async #caughtUp<T>(prove: (cosigned: boolean) => Promise<T>, ledger: string, signers: Key[][], signal?: AbortSignal) {
+  /**
+   * Proves once more if the first answer is older than the remembered checkpoint.
+   *
+   * @template T
+   * @param {(cosigned: boolean) => Promise<T>} prove
+   * @param {string} ledger
+   * @param {Key[][]} signers
+   * @param {AbortSignal} [signal]
+   */
+  async #caughtUp(prove, ledger, signers, signal) {
     try {
       return await cosignedIfNeeded(prove);
     } catch (error) {
@@ -251,8 +288,14 @@ export class Trust {
     }
   }
 
-  /** Proves an entry that came without a proof. All of the result is from the receipt. */
-  async confirm(claimed: Entry, signal?: AbortSignal): Promise<Entry> {
+  /**
+   * Proves an entry that came without a proof. All of the result is from the receipt.
+   *
+   * @param {Entry} claimed
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Entry>}
+   */
+  async confirm(claimed, signal) {
     const proved = await this.entry(claimed.table, claimed.key, claimed.sequence, signal);
     if (
       proved?.deleted !== claimed.deleted ||
@@ -266,7 +309,14 @@ export class Trust {
     return proved;
   }
 
-  async #check({ receipt, text }: Served, ledgerId: string, signers: Key[][], before?: Note, signal?: AbortSignal) {
+  /**
+   * @param {Served} served
+   * @param {string} ledgerId
+   * @param {Key[][]} signers
+   * @param {Note} [before]
+   * @param {AbortSignal} [signal]
+   */
+  async #check({ receipt, text }, ledgerId, signers, before, signal) {
     await this.#checkSigned(receipt.checkpoint, ledgerId, signers, text);
     const proved = await proving(checkParsed(receipt, signers, this.#threshold), text);
     await this.#advance(receipt.checkpoint, signers, before, signal);
@@ -285,11 +335,16 @@ export class Trust {
     });
   }
 
-  async bundle(transaction: string, signal?: AbortSignal): Promise<Bundle> {
+  /**
+   * @param {string} transaction
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Bundle>}
+   */
+  async bundle(transaction, signal) {
     const { ids, signers } = await this.#ledgers(signal);
     return cosignedIfNeeded(async (cosigned) => {
       const call = { path: `tx/${encodeURIComponent(transaction)}/receipt`, query: { cosigned }, signal };
-      const [json, parsed] = await this.#http.send(call, (text) => [text, parseBundle(text)] as const);
+      const [json, parsed] = await this.#http.send(call, (text) => /** @type {const} */ ([text, parseBundle(text)]));
       for (const { receipt } of parsed) {
         await this.#checkSigned(receipt.checkpoint, ledgerOf(receipt.checkpoint.origin), signers, json);
       }
@@ -297,7 +352,8 @@ export class Trust {
       if (!equal(parts[0].outcome.key, new TextEncoder().encode(transaction))) {
         throw new UnprovedError("the bundle is for another transaction than the one that was asked for", json);
       }
-      const writes: Bundle["writes"] = [];
+      /** @type {Bundle["writes"]} */
+      const writes = [];
       for (const { outcome, entries, first } of parts) {
         const { ledgerId, height } = outcome.header;
         for (const [i, { table, key, deleted }] of entries.entries()) {
@@ -318,15 +374,26 @@ export class Trust {
 
   // ---- Proofs of state
 
-  /** Fetches and checks a page of a shard. The first page about the present must have all remembered blocks. */
-  async state(shard: number, call: Call, question: Question, previous?: ProvedPage) {
+  /**
+   * Fetches and checks a page of a shard. The first page about the present must have all remembered blocks.
+   *
+   * @param {number} shard
+   * @param {Call} call
+   * @param {Question} question
+   * @param {ProvedPage} [previous]
+   */
+  async state(shard, call, question, previous) {
     const { signal } = call;
     const { ids, signers } = await this.#ledgers(signal);
     const ledger = ids[shard];
-    const prove = async (cosigned: boolean) => {
+    /** @param {boolean} cosigned */
+    const prove = async (cosigned) => {
       const before = previous || question.at !== undefined ? undefined : await this.#remembered(ledger);
       const query = { ...call.query, ledger: ids.length > 1 ? ledger : undefined, cosigned };
-      const [json, page] = await this.#http.send({ ...call, query }, (text) => [text, parsePage(text)] as const);
+      const [json, page] = await this.#http.send(
+        { ...call, query },
+        (text) => /** @type {const} */ ([text, parsePage(text)]),
+      );
       const { checkpoint } = page.receipt;
       await this.#checkSigned(checkpoint, ledger, signers, json);
       if (before && checkpoint.size <= before.size) {
@@ -347,16 +414,27 @@ export class Trust {
 
   // ---- Checkpoints
 
-  async checkpoints(signal?: AbortSignal): Promise<Checkpoint[]> {
+  /**
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Checkpoint[]>}
+   */
+  async checkpoints(signal) {
     const { ids, signers } = await this.#ledgers(signal);
     return Promise.all(ids.map((ledger) => this.#newest(ledger, signers, signal)));
   }
 
-  #newest(ledger: string, signers: Key[][], signal?: AbortSignal): Promise<Checkpoint> {
+  /**
+   * @param {string} ledger
+   * @param {Key[][]} signers
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Checkpoint>}
+   */
+  #newest(ledger, signers, signal) {
     return cosignedIfNeeded(async (cosigned) => {
       const before = await this.#remembered(ledger);
       const headers = { Accept: "text/plain, application/problem+json" };
-      const ask = (at_least?: number) =>
+      /** @param {number} [at_least] */
+      const ask = (at_least) =>
         this.#http.send(
           { path: "ledger/checkpoint", query: { ledger: this.#named(ledger), at_least, cosigned }, headers, signal },
           parseCheckpoint,
@@ -371,12 +449,21 @@ export class Trust {
     });
   }
 
-  /** A request names no ledger for shard 0, so that another database answers with evidence instead of a refusal. */
-  #named(ledger: string): string | undefined {
+  /**
+   * A request names no ledger for shard 0, so that another database answers with evidence instead of a refusal.
+   *
+   * @param {string} ledger
+   * @returns {string | undefined}
+   */
+  #named(ledger) {
     return this.#learned && ledger !== this.#learned.ids[0] ? ledger : undefined;
   }
 
-  async #remembered(ledger: string): Promise<Note | undefined> {
+  /**
+   * @param {string} ledger
+   * @returns {Promise<Note | undefined>}
+   */
+  async #remembered(ledger) {
     const note = await this.#store.load(ledger);
     try {
       return note === undefined ? undefined : parseCheckpoint(note);
@@ -388,7 +475,13 @@ export class Trust {
     }
   }
 
-  async #checkSigned(received: Note, ledger: string, signers: Key[][], evidence: string): Promise<void> {
+  /**
+   * @param {Note} received
+   * @param {string} ledger
+   * @param {Key[][]} signers
+   * @param {string} evidence
+   */
+  async #checkSigned(received, ledger, signers, evidence) {
     if (ledgerOf(received.origin) !== ledger) {
       throw new UnprovedError(`the proof must come from ledger ${ledger}, but is from ${received.origin}`, evidence);
     }
@@ -411,8 +504,13 @@ export class Trust {
   /**
    * Remembers a signed checkpoint if it continues the remembered one. An older one passes only if another call has brought the
    * newer one meanwhile. `before` is the one that was remembered when this call asked.
+   *
+   * @param {Note} received
+   * @param {Key[][]} signers
+   * @param {Note} [before]
+   * @param {AbortSignal} [signal]
    */
-  async #advance(received: Note, signers: Key[][], before?: Note, signal?: AbortSignal): Promise<void> {
+  async #advance(received, signers, before, signal) {
     const ledger = ledgerOf(received.origin);
     for (;;) {
       const remembered = await this.#remembered(ledger);
@@ -435,8 +533,14 @@ export class Trust {
     }
   }
 
-  /** Checks that the shorter of two histories is the beginning of the longer one. */
-  async #connect(remembered: Note, received: Note, signal?: AbortSignal): Promise<void> {
+  /**
+   * Checks that the shorter of two histories is the beginning of the longer one.
+   *
+   * @param {Note} remembered
+   * @param {Note} received
+   * @param {AbortSignal} [signal]
+   */
+  async #connect(remembered, received, signal) {
     const [older, newer] = remembered.size < received.size ? [remembered, received] : [received, remembered];
     const query = { ledger: this.#named(ledgerOf(received.origin)), from: older.size, to: newer.size };
     try {
@@ -457,7 +561,13 @@ export class Trust {
   }
 }
 
-async function twoRoots(remembered: Note, received: Note, signers: Key[][]): Promise<LedgerConflictError> {
+/**
+ * @param {Note} remembered
+ * @param {Note} received
+ * @param {Key[][]} signers
+ * @returns {Promise<LedgerConflictError>}
+ */
+async function twoRoots(remembered, received, signers) {
   const convicted = await convictedKeys(remembered, received, signers.flat());
   return new LedgerConflictError(
     "their roots differ",

@@ -1,57 +1,74 @@
-import { type Bytes, compare, toKey } from "./codec.js";
+import { compare, toKey } from "./codec.js";
 import { Entry } from "./entry.js";
 import { UnprovedError } from "./errors.js";
-import { type Call, keyRoute } from "./http.js";
-import { type At, type GetOptions, type ListOptions, type Range, rangeOf, type ScanOptions } from "./reads.js";
-import type { Trust } from "./trust.js";
+import { keyRoute } from "./http.js";
+import { rangeOf } from "./reads.js";
 import { shardOf } from "./verifier/layout.js";
-import { isAboutOneKey, isPresent, type ProvedPage, positionsOf, type Question } from "./verifier/state.js";
+import { isAboutOneKey, isPresent, positionsOf } from "./verifier/state.js";
 
-/** Asks for the newest revision of the key `get`, for the revisions of the key `history`, or else for a list. */
-export interface ProofOptions extends Omit<ListOptions & GetOptions, "verify">, Range {
-  get?: Bytes;
-  history?: Bytes;
-}
+/**
+ * @import { Trust } from "./trust.js"
+ * @import { At, Bytes, Call, GetOptions, ListOptions, ProofOptions, Range, ScanOptions, Written } from "./types.js"
+ * @import { ProvedPage, Question } from "./verifier/state.js"
+ */
 
-/** Where a write is, as its answer says. A transaction may also have written to other shards. */
-export interface Written {
-  ledgerId: string;
-  height: number;
-  transactionId?: string;
-}
-
-/** A page as the server has sent it, and what it proves. */
-type Page = ProvedPage & { json: string };
+/**
+ * A page as the server has sent it, and what it proves.
+ *
+ * @typedef {ProvedPage & { json: string }} Page
+ */
 
 /** With this many transactions whose blocks are not known yet, a write asks for them instead of the next read. */
 const TRANSACTIONS_MAX = 100;
 
 /** The reads that are proved by proofs of state, and what they must know of the client's own writes. */
 export class ProvedReads {
-  readonly #trust: Trust;
-  /** For each ledger, the number of blocks after the newest write. */
-  readonly #blocks = new Map<string, number>();
-  /** The transactions whose blocks in other shards are not yet in `#blocks`. */
-  readonly #transactions = new Set<string>();
+  #trust;
+  /**
+   * For each ledger, the number of blocks after the newest write.
+   *
+   * @type {Map<string, number>}
+   */
+  #blocks = new Map();
+  /**
+   * The transactions whose blocks in other shards are not yet in `#blocks`.
+   *
+   * @type {Set<string>}
+   */
+  #transactions = new Set();
 
-  constructor(trust: Trust) {
+  /** @param {Trust} trust */
+  constructor(trust) {
     this.#trust = trust;
   }
 
-  /** Makes later reads at least as new as a write. The write is done, so this does not fail. */
-  async wrote({ ledgerId, height, transactionId }: Written, signal?: AbortSignal): Promise<void> {
+  /**
+   * Makes later reads at least as new as a write. The write is done, so this does not fail.
+   *
+   * @param {Written} written
+   * @param {AbortSignal} [signal]
+   */
+  async wrote({ ledgerId, height, transactionId }, signal) {
     this.#raise(ledgerId, height);
     if (transactionId !== undefined && this.#transactions.add(transactionId).size % TRANSACTIONS_MAX === 0) {
       await this.#locateTransactions(signal).catch(() => {});
     }
   }
 
-  #raise(ledgerId: string, height: number): void {
+  /**
+   * @param {string} ledgerId
+   * @param {number} height
+   */
+  #raise(ledgerId, height) {
     this.#blocks.set(ledgerId, Math.max(this.#blocks.get(ledgerId) ?? 0, height + 1));
   }
 
-  /** Only the bundle of a transaction names its block in each shard. */
-  async #locateTransactions(signal?: AbortSignal): Promise<void> {
+  /**
+   * Only the bundle of a transaction names its block in each shard.
+   *
+   * @param {AbortSignal} [signal]
+   */
+  async #locateTransactions(signal) {
     const sharded = (await this.#trust.ledgerIds(signal)).length > 1;
     for (const id of [...this.#transactions]) {
       for (const { ledgerId, height } of sharded ? (await this.#trust.bundle(id, signal)).writes : []) {
@@ -61,8 +78,14 @@ export class ProvedReads {
     }
   }
 
-  async get(key: Bytes, options: GetOptions): Promise<Entry | undefined> {
-    let newest: Entry | undefined;
+  /**
+   * @param {Bytes} key
+   * @param {GetOptions} options
+   * @returns {Promise<Entry | undefined>}
+   */
+  async get(key, options) {
+    /** @type {Entry | undefined} */
+    let newest;
     for await (const entry of this.#entries({ ...options, kind: "key", key: toKey(key) })) {
       newest = entry;
     }
@@ -79,11 +102,20 @@ export class ProvedReads {
     return newest;
   }
 
-  history(key: Bytes, options: ListOptions): AsyncGenerator<Entry, void> {
+  /**
+   * @param {Bytes} key
+   * @param {ListOptions} options
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  history(key, options) {
     return this.#entries({ ...options, kind: "history", key: toKey(key) });
   }
 
-  async *scan(options: ScanOptions): AsyncGenerator<Entry, void> {
+  /**
+   * @param {ScanOptions} options
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  async *scan(options) {
     if (options.reverse) {
       throw new TypeError("a proved list cannot be reversed: reverse it yourself, or pass verify: false");
     }
@@ -96,13 +128,18 @@ export class ProvedReads {
     }
   }
 
-  async proof(options: ProofOptions): Promise<string> {
+  /**
+   * @param {ProofOptions} options
+   * @returns {Promise<string>}
+   */
+  async proof(options) {
     const { get, history, prefix, from, to } = options;
     if ([get, history, prefix, from ?? to].filter((given) => given !== undefined).length > 1) {
       throw new TypeError("a proof answers one question: give get, history, prefix, or from and to");
     }
     const key = get ?? history;
-    const about = key === undefined ? listOf(options) : ({ kind: get ? "key" : "history", key: toKey(key) } as const);
+    const about =
+      key === undefined ? listOf(options) : /** @type {const} */ ({ kind: get ? "key" : "history", key: toKey(key) });
     let text = "";
     for (const pages of await this.#answers({ ...options, ...about })) {
       for await (const { json } of pages) {
@@ -112,8 +149,13 @@ export class ProvedReads {
     return text;
   }
 
-  /** The revisions of all shards, merged by their keys. */
-  async *#entries(asked: Asked): AsyncGenerator<Entry, void> {
+  /**
+   * The revisions of all shards, merged by their keys.
+   *
+   * @param {Asked} asked
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  async *#entries(asked) {
     const shards = (await this.#answers(asked)).map((pages) => entriesIn(pages, asked.table ?? "default"));
     const heads = await Promise.all(shards.map(async (entries) => (await entries.next()).value));
     for (;;) {
@@ -127,9 +169,15 @@ export class ProvedReads {
     }
   }
 
-  /** The pages of each shard that has a part of the answer. */
-  async #answers({ table = "default", kind, key, end, at, pageSize, signal }: Asked): Promise<AsyncGenerator<Page>[]> {
-    const question: Question = { table, kind, key, end };
+  /**
+   * The pages of each shard that has a part of the answer.
+   *
+   * @param {Asked} asked
+   * @returns {Promise<AsyncGenerator<Page>[]>}
+   */
+  async #answers({ table = "default", kind, key, end, at, pageSize, signal }) {
+    /** @type {Question} */
+    const question = { table, kind, key, end };
     await positionsOf(question);
     const ids = await this.#trust.ledgerIds(signal);
     const shards = isAboutOneKey(question) ? [await shardOf(table, key, ids.length)] : [...ids.keys()];
@@ -143,8 +191,15 @@ export class ProvedReads {
     );
   }
 
-  async *#pages(shard: number, question: Question, { pageSize, signal }: ListOptions): AsyncGenerator<Page> {
-    let page: Page | undefined;
+  /**
+   * @param {number} shard
+   * @param {Question} question
+   * @param {ListOptions} options
+   * @returns {AsyncGenerator<Page>}
+   */
+  async *#pages(shard, question, { pageSize, signal }) {
+    /** @type {Page | undefined} */
+    let page;
     do {
       page = await this.#trust.state(shard, { ...pageCall(question, page, pageSize), signal }, question, page);
       yield page;
@@ -152,16 +207,28 @@ export class ProvedReads {
   }
 }
 
-type Asked = Pick<Question, "kind" | "key" | "end"> & ListOptions & GetOptions;
+/** @typedef {Pick<Question, "kind" | "key" | "end"> & ListOptions & GetOptions} Asked */
 
-/** The question of a scan. A scan with both a prefix and bounds proves the whole prefix. */
-function listOf(range: Range): Pick<Question, "kind" | "key" | "end"> {
+/**
+ * The question of a scan. A scan with both a prefix and bounds proves the whole prefix.
+ *
+ * @param {Range} range
+ * @returns {Pick<Question, "kind" | "key" | "end">}
+ */
+function listOf(range) {
   const { prefix, from = new Uint8Array(), to } = rangeOf(range).bounds;
   return prefix ? { kind: "prefix", key: prefix.slice() } : { kind: "range", key: from.slice(), end: to?.slice() };
 }
 
-/** The height that `at` names for each shard. */
-function heightsOf(at: At, shards: number, asked: number): number[] {
+/**
+ * The height that `at` names for each shard.
+ *
+ * @param {At} at
+ * @param {number} shards
+ * @param {number} asked
+ * @returns {number[]}
+ */
+function heightsOf(at, shards, asked) {
   const given = typeof at !== "object" && /^\d{1,15}(\.\d{1,15})*$/.test(String(at)) ? String(at).split(".") : [];
   if (given.length !== shards && !(given.length === 1 && asked === 1)) {
     const expected = asked === 1 ? "a height" : `a cut with a height for each of the ${shards} shards, such as "12.40"`;
@@ -170,7 +237,13 @@ function heightsOf(at: At, shards: number, asked: number): number[] {
   return Array.from({ length: shards }, (_, shard) => Number(given[shard] ?? given[0]));
 }
 
-function pageCall({ table, kind, key, end, at }: Question, previous?: Page, limit?: number): Call {
+/**
+ * @param {Question} question
+ * @param {Page} [previous]
+ * @param {number} [limit]
+ * @returns {Call}
+ */
+function pageCall({ table, kind, key, end, at }, previous, limit) {
   const place = { at: previous?.at ?? at, cursor: previous?.next ?? undefined };
   if (isAboutOneKey({ kind })) {
     return keyRoute(`state/${kind}`, table, key, kind === "key" ? place : { ...place, limit });
@@ -179,7 +252,12 @@ function pageCall({ table, kind, key, end, at }: Question, previous?: Page, limi
   return { path: "state/scan", query: { table, encoding: "base64", ...bounds, ...place, limit } };
 }
 
-async function* entriesIn(pages: AsyncGenerator<Page>, table: string): AsyncGenerator<Entry, void> {
+/**
+ * @param {AsyncGenerator<Page>} pages
+ * @param {string} table
+ * @returns {AsyncGenerator<Entry, void>}
+ */
+async function* entriesIn(pages, table) {
   for await (const { revisions, ledgerId, json, signed } of pages) {
     const proof = { state: json, signers: signed };
     for (const revision of revisions) {

@@ -1,54 +1,76 @@
-import { type Bytes, type Fields, toBase64, toKey } from "./codec.js";
-import { type Entry, readFound } from "./entry.js";
+import { toBase64, toKey } from "./codec.js";
+import { readFound } from "./entry.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
-import { Backoff, type Call, type CallOptions, type Http } from "./http.js";
-import type { Written } from "./proved.js";
-import { type ListOptions, listing, type Range, type ReadOptions, type Reads, rangeOf, readPage } from "./reads.js";
-import { encode, type Operation, type Writes } from "./writes.js";
+import { Backoff } from "./http.js";
+import { listing, rangeOf, readPage } from "./reads.js";
+import { encode } from "./writes.js";
 
-export interface TransactOptions extends CallOptions {
-  /** It can read any amount at one moment, and meets no conflict. */
-  readOnly?: boolean;
-}
+/**
+ * @import { Fields } from "./codec.js"
+ * @import { Entry } from "./entry.js"
+ * @import { Http } from "./http.js"
+ * @import { Reads } from "./reads.js"
+ * @import { Bytes, Call, ListOptions, Operation, Range } from "./types.js"
+ * @import { ReadOptions, TransactOptions, Transaction, Written } from "./types.js"
+ * @import { Writes } from "./writes.js"
+ */
 
-/** Reads and writes that take effect together or not at all. Its reads see its own writes. */
-export interface Transaction {
-  /** After the commit, `bundle` proves the transaction by this id. */
-  readonly id: string;
-  /** With `forUpdate`, it locks the key until the end. */
-  get(key: Bytes, options?: Omit<ReadOptions, "signal"> & { forUpdate?: boolean }): Promise<Entry | undefined>;
-  scan(options?: Omit<ListOptions, "signal"> & Range): AsyncGenerator<Entry, void>;
-  put(key: Bytes, value: Bytes, options?: { table?: string; ttlSeconds?: number }): Promise<void>;
-  delete(key: Bytes, options?: { table?: string }): Promise<void>;
-}
-
-/** Whether other transactions, or an abort by the server, have caused a failure. */
-function isConflict(error: unknown): boolean {
+/**
+ * Whether other transactions, or an abort by the server, have caused a failure.
+ *
+ * @param {unknown} error
+ * @returns {boolean}
+ */
+function isConflict(error) {
   const reasons = ["CONDITION_FAILED", "DEADLOCK", "TRANSACTION_ENDED", "aborted"];
   return error instanceof RefusedError && (error.code === "Locked" || reasons.includes(error.reason ?? ""));
 }
 
-class OpenTransaction implements Transaction {
-  readonly id: string;
-  readonly #http: Http;
-  readonly #reads: Reads;
-  readonly #signal?: AbortSignal;
-  /** The values that it has written, in base64, by key and table. No receipt proves them yet. */
-  readonly #written = new Map<string, (string | undefined)[]>();
-  /** The last request. Each one waits for the one before it, and none follows a failed one. */
-  #last: Promise<unknown> = Promise.resolve();
+/** @implements {Transaction} */
+class OpenTransaction {
+  id;
+  #http;
+  #reads;
+  #signal;
+  /**
+   * The values that it has written, in base64, by key and table. No receipt proves them yet.
+   *
+   * @type {Map<string, (string | undefined)[]>}
+   */
+  #written = new Map();
+  /**
+   * The last request. Each one waits for the one before it, and none follows a failed one.
+   *
+   * @type {Promise<unknown>}
+   */
+  #last = Promise.resolve();
   #ended = false;
-  /** The failure after which a new transaction may succeed. */
-  setback?: unknown;
+  /**
+   * The failure after which a new transaction may succeed.
+   *
+   * @type {unknown}
+   */
+  setback;
 
-  constructor(id: string, http: Http, reads: Reads, signal?: AbortSignal) {
+  /**
+   * @param {string} id
+   * @param {Http} http
+   * @param {Reads} reads
+   * @param {AbortSignal} [signal]
+   */
+  constructor(id, http, reads, signal) {
     this.id = id;
     this.#http = http;
     this.#reads = reads;
     this.#signal = signal;
   }
 
-  async get(given: Bytes, options: ReadOptions & { forUpdate?: boolean } = {}): Promise<Entry | undefined> {
+  /**
+   * @param {Bytes} given
+   * @param {ReadOptions & { forUpdate?: boolean }} [options]
+   * @returns {Promise<Entry | undefined>}
+   */
+  async get(given, options = {}) {
     const { table = "default", forUpdate } = options;
     const key = toKey(given);
     const prove = this.#prover(options);
@@ -59,11 +81,16 @@ class OpenTransaction implements Transaction {
     return found && prove ? prove(found) : found;
   }
 
-  scan(options: ListOptions & Range = {}): AsyncGenerator<Entry, void> {
+  /**
+   * @param {ListOptions & Range} [options]
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  scan(options = {}) {
     const { table = "default", pageSize: limit } = options;
     const { bounds, fits } = rangeOf(options);
     const range = Object.fromEntries(Object.entries(bounds).map(([name, key]) => [name, key && toBase64(key)]));
-    const read = (page: Fields) => readPage(page, "entries", { table, sequence: -1, ledgerId: undefined });
+    /** @param {Fields} page */
+    const read = (page) => readPage(page, "entries", { table, sequence: -1, ledgerId: undefined });
     return listing(
       (cursor) => this.#step("scan", { table, ...range, limit, cursor }, read),
       this.#prover(options),
@@ -71,16 +98,29 @@ class OpenTransaction implements Transaction {
     );
   }
 
-  put(key: Bytes, value: Bytes, options: { table?: string; ttlSeconds?: number } = {}): Promise<void> {
+  /**
+   * @param {Bytes} key
+   * @param {Bytes} value
+   * @param {{ table?: string; ttlSeconds?: number }} [options]
+   */
+  put(key, value, options = {}) {
     return this.#write({ ...options, type: "put", key, value });
   }
 
-  delete(key: Bytes, options: { table?: string } = {}): Promise<void> {
+  /**
+   * @param {Bytes} key
+   * @param {{ table?: string }} [options]
+   */
+  delete(key, options = {}) {
     return this.#write({ ...options, type: "delete", key });
   }
 
-  /** A write is not repeated, because its first attempt could arrive after a later write of the key. */
-  #write(operation: Operation): Promise<void> {
+  /**
+   * A write is not repeated, because its first attempt could arrive after a later write of the key.
+   *
+   * @param {Operation} operation
+   */
+  #write(operation) {
     const body = encode(operation);
     const name = `${body.key} ${body.table}`;
     return this.#step(
@@ -91,9 +131,14 @@ class OpenTransaction implements Transaction {
     );
   }
 
-  #prover(options: ReadOptions): ((entry: Entry) => Promise<Entry>) | undefined {
+  /**
+   * @param {ReadOptions} options
+   * @returns {((entry: Entry) => Promise<Entry>) | undefined}
+   */
+  #prover(options) {
     const prove = this.#reads.prover({ verify: options.verify, signal: this.#signal });
-    const own = async (entry: Entry) => {
+    /** @param {Entry} entry */
+    const own = async (entry) => {
       if (
         !entry.value ||
         !this.#written.get(`${toBase64(entry.key)} ${entry.table}`)?.includes(toBase64(entry.value))
@@ -105,11 +150,24 @@ class OpenTransaction implements Transaction {
     return prove && ((entry) => (entry.sequence < 0 ? own(entry) : prove(entry)));
   }
 
-  #call(action: string, body: object): Call {
+  /**
+   * @param {string} action
+   * @param {object} body
+   * @returns {Call}
+   */
+  #call(action, body) {
     return { path: `tx/${encodeURIComponent(this.id)}/${action}`, body, signal: this.#signal };
   }
 
-  #step<T>(action: string, body: object, read: (fields: Fields) => T, write?: "once"): Promise<T> {
+  /**
+   * @template T
+   * @param {string} action
+   * @param {object} body
+   * @param {(fields: Fields) => T} read
+   * @param {"once"} [write]
+   * @returns {Promise<T>}
+   */
+  #step(action, body, read, write) {
     if (this.#ended) {
       throw new TypeError("the transaction has ended: use it only until its function returns");
     }
@@ -124,7 +182,11 @@ class OpenTransaction implements Transaction {
     return result;
   }
 
-  #fail(error: unknown): never {
+  /**
+   * @param {unknown} error
+   * @returns {never}
+   */
+  #fail(error) {
     this.#signal?.throwIfAborted();
     if (error instanceof UnreachableError || error instanceof OutcomeUnknownError) {
       const { message } = error instanceof OutcomeUnknownError && error.cause instanceof Error ? error.cause : error;
@@ -135,13 +197,21 @@ class OpenTransaction implements Transaction {
     throw error;
   }
 
-  #readWritten(done: Fields): Written | undefined {
+  /**
+   * @param {Fields} done
+   * @returns {Written | undefined}
+   */
+  #readWritten(done) {
     const ledgerId = done.textIfAny("ledger_id");
     return ledgerId === undefined ? undefined : { ledgerId, height: done.count("height"), transactionId: this.id };
   }
 
-  /** Returns where the commit is, if something was written. A repeated commit gets the first answer. */
-  async commit(): Promise<Written | undefined> {
+  /**
+   * Returns where the commit is, if something was written. A repeated commit gets the first answer.
+   *
+   * @returns {Promise<Written | undefined>}
+   */
+  async commit() {
     this.#ended = true;
     await this.#last;
     try {
@@ -158,12 +228,22 @@ class OpenTransaction implements Transaction {
     }
   }
 
-  /** Asks how the transaction has ended. An open one stays in doubt, because the commit may still be on its way. */
-  async #settle(lost: OutcomeUnknownError): Promise<Written | undefined> {
+  /**
+   * Asks how the transaction has ended. An open one stays in doubt, because the commit may still be on its way.
+   *
+   * @param {OutcomeUnknownError} lost
+   * @returns {Promise<Written | undefined>}
+   */
+  async #settle(lost) {
     const call = { path: `tx/${encodeURIComponent(this.id)}`, signal: this.#signal };
-    const read = (found: Fields) => {
+    /** @param {Fields} found */
+    const read = (found) => {
       const state = found.textIfAny("state");
-      return [state, state === "committed" ? this.#readWritten(found) : undefined, found.textIfAny("reason")] as const;
+      return /** @type {const} */ ([
+        state,
+        state === "committed" ? this.#readWritten(found) : undefined,
+        found.textIfAny("reason"),
+      ]);
     };
     const [state, written, why] = await this.#http.json(call, read).catch(() => []);
     if (state === "committed") {
@@ -182,19 +262,23 @@ class OpenTransaction implements Transaction {
   }
 
   /** Frees the locks, also after the signal has aborted. One attempt is enough: the server's timeout frees them otherwise. */
-  async rollback(): Promise<void> {
+  async rollback() {
     this.#ended = true;
     await this.#last.catch(() => {});
     await this.#http.json({ ...this.#call("rollback", {}), signal: undefined, retryFor: 0 }, () => {}).catch(() => {});
   }
 }
 
-/** Runs a function in a transaction and commits it. After a setback it does so again, until the time is over. */
-export async function transact<T>(
-  { http, reads, writes }: { http: Http; reads: Reads; writes: Writes },
-  work: (transaction: Transaction) => T | Promise<T>,
-  { readOnly, signal }: TransactOptions,
-): Promise<T> {
+/**
+ * Runs a function in a transaction and commits it. After a setback it does so again, until the time is over.
+ *
+ * @template T
+ * @param {{ http: Http; reads: Reads; writes: Writes }} parts
+ * @param {(transaction: Transaction) => T | Promise<T>} work
+ * @param {TransactOptions} options
+ * @returns {Promise<T>}
+ */
+export async function transact({ http, reads, writes }, work, { readOnly, signal }) {
   const backoff = new Backoff(http.retryFor);
   for (;;) {
     const id = await http.json({ path: "tx", body: { read_only: readOnly }, signal }, (begun) => begun.text("tx_id"));

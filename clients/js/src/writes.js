@@ -1,60 +1,23 @@
-import { type Bytes, type Fields, toBase64, toBytes, toKey } from "./codec.js";
+import { toBase64, toBytes, toKey } from "./codec.js";
 import { absentIf, OutcomeUnknownError, RefusedError, UnprovedError } from "./errors.js";
-import { type Call, type CallOptions, type Http, keyRoute } from "./http.js";
-import type { ProvedReads, Written } from "./proved.js";
-import type { Trust } from "./trust.js";
+import { keyRoute } from "./http.js";
 import { base64, hex } from "./verifier/bytes.js";
 
-export interface Condition {
-  /** Writes only if the key's newest revision has this sequence. */
-  ifSequence?: number;
-  /** Writes only if the key was never written, was deleted, or has expired. */
-  ifAbsent?: boolean;
-}
+/**
+ * @import { Fields } from "./codec.js"
+ * @import { Http } from "./http.js"
+ * @import { ProvedReads } from "./proved.js"
+ * @import { Trust } from "./trust.js"
+ * @import { Call, Commit, Operation, Table, WriteOptions, Written } from "./types.js"
+ */
 
-export type Operation = Condition & { key: Bytes; table?: string } & (
-    | { type: "put"; value: Bytes; ttlSeconds?: number }
-    | { type: "delete" }
-  );
-
-export interface WriteOptions extends CallOptions {
-  /** Default: "default". */
-  table?: string;
-  /** For 24 hours, the same write with the same id is not done twice. The client makes an id where a write needs one. */
-  requestId?: string;
-}
-
-export interface PutOptions extends WriteOptions, Condition {
-  /** The value expires after this time. The table must be versioned. */
-  ttlSeconds?: number;
-}
-
-/** Where a write is, as the server says. It is on disk, but only its receipt proves it. */
-export interface Commit {
-  ledgerId: string;
-  /** The sequence of the first operation. */
-  sequence: number;
-  height: number;
-  blockHash: string;
-  /** In microseconds since the Unix epoch. */
-  timestamp: number;
-  /** Whether the same write had been done before. */
-  existing: boolean;
-  /** The id for `bundle`, if the batch spans several shards. */
-  transactionId?: string;
-}
-
-export interface Table {
-  name: string;
-  policy: "write-once" | "versioned";
-  /** Whether its values can be erased one day. */
-  erasable: boolean;
-  /** Whether it has proofs of state. */
-  proved: boolean;
-}
-
-/** An operation as the server takes it, without its type. */
-export function encode(operation: Operation, table = "default") {
+/**
+ * An operation as the server takes it, without its type.
+ *
+ * @param {Operation} operation
+ * @param {string} [table]
+ */
+export function encode(operation, table = "default") {
   if (operation.type !== "put" && operation.type !== "delete") {
     throw new TypeError('the type of an operation must be "put" or "delete"');
   }
@@ -73,7 +36,11 @@ export function encode(operation: Operation, table = "default") {
   };
 }
 
-function readCommit(done: Fields): Commit {
+/**
+ * @param {Fields} done
+ * @returns {Commit}
+ */
+function readCommit(done) {
   return {
     ledgerId: done.text("ledger_id", /^[0-9a-f]{32}$/),
     sequence: done.list("results")[0].count("sequence_number"),
@@ -90,20 +57,34 @@ function readCommit(done: Fields): Commit {
  * id, which adds an entry to the ledger. With keys, writes go only to the database of these keys.
  */
 export class Writes {
-  readonly #http: Http;
-  readonly #trust?: Trust;
-  readonly #proved?: ProvedReads;
-  /** The policy of a table never changes. A table that does not exist yet may still get either one. */
-  readonly #policies = new Map<string, Table["policy"]>([["default", "write-once"]]);
+  #http;
+  #trust;
+  #proved;
+  /**
+   * The policy of a table never changes. A table that does not exist yet may still get either one.
+   *
+   * @type {Map<string, Table["policy"]>}
+   */
+  #policies = new Map([["default", "write-once"]]);
   #mayList = true;
 
-  constructor(http: Http, trust?: Trust, proved?: ProvedReads) {
+  /**
+   * @param {Http} http
+   * @param {Trust} [trust]
+   * @param {ProvedReads} [proved]
+   */
+  constructor(http, trust, proved) {
     this.#http = http;
     this.#trust = trust;
     this.#proved = proved;
   }
 
-  async batch(given: readonly Operation[], { table, requestId, signal }: WriteOptions): Promise<Commit> {
+  /**
+   * @param {readonly Operation[]} given
+   * @param {WriteOptions} options
+   * @returns {Promise<Commit>}
+   */
+  async batch(given, { table, requestId, signal }) {
     if (requestId !== undefined && !/^[!-~]{1,128}$/.test(requestId)) {
       throw new TypeError("a requestId has 1 to 128 printable ASCII characters and no spaces");
     }
@@ -144,8 +125,13 @@ export class Writes {
     return commit;
   }
 
-  /** Takes note of a write. It is done, so it does not fail because a further question about its ledger gets no answer. */
-  async done(written: Written, signal?: AbortSignal): Promise<void> {
+  /**
+   * Takes note of a write. It is done, so it does not fail because a further question about its ledger gets no answer.
+   *
+   * @param {Written} written
+   * @param {AbortSignal} [signal]
+   */
+  async done(written, signal) {
     await this.#proved?.wrote(written, signal);
     await this.#trust?.checkRelated(written.ledgerId, signal).catch((error) => {
       if (error instanceof UnprovedError) {
@@ -154,12 +140,23 @@ export class Writes {
     });
   }
 
-  async #send<T>(call: Call, read: (fields: Fields) => T): Promise<T> {
+  /**
+   * @template T
+   * @param {Call} call
+   * @param {(fields: Fields) => T} read
+   * @returns {Promise<T>}
+   */
+  async #send(call, read) {
     const ledger = (await this.#trust?.given())?.ids[0];
     return this.#http.json({ ...call, query: { ledger }, write: "repeatable" }, read);
   }
 
-  async #areWriteOnce(tables: string[], signal?: AbortSignal): Promise<boolean> {
+  /**
+   * @param {string[]} tables
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<boolean>}
+   */
+  async #areWriteOnce(tables, signal) {
     if (this.#mayList && tables.some((table) => !this.#policies.has(table))) {
       await this.tables(signal).catch((error) => {
         if (!(error instanceof RefusedError) || error.status === 401) {
@@ -171,22 +168,41 @@ export class Writes {
     return tables.every((table) => this.#policies.get(table) === "write-once");
   }
 
-  tables(signal?: AbortSignal): Promise<Table[]> {
+  /**
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Table[]>}
+   */
+  tables(signal) {
     return this.#http.json({ path: "tables", signal }, (all) => all.list("tables").map((table) => this.#learn(table)));
   }
 
-  createTable(table: Omit<Table, "proved"> & { proved?: boolean }, signal?: AbortSignal): Promise<Table> {
+  /**
+   * @param {Omit<Table, "proved"> & { proved?: boolean }} table
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Table>}
+   */
+  createTable(table, signal) {
     return this.#send({ path: "tables", body: table, signal }, (created) => this.#learn(created));
   }
 
-  setProved(name: string, proved: boolean, signal?: AbortSignal): Promise<Table> {
+  /**
+   * @param {string} name
+   * @param {boolean} proved
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Table>}
+   */
+  setProved(name, proved, signal) {
     const call = { path: `tables/${encodeURIComponent(name)}`, body: { proved }, signal };
     return this.#send(call, (altered) => this.#learn(altered));
   }
 
-  #learn(fields: Fields): Table {
+  /**
+   * @param {Fields} fields
+   * @returns {Table}
+   */
+  #learn(fields) {
     const name = fields.text("name");
-    const policy = fields.text("policy", /^(write-once|versioned)$/) as Table["policy"];
+    const policy = /** @type {Table["policy"]} */ (fields.text("policy", /^(write-once|versioned)$/));
     this.#policies.set(name, policy);
     return { name, policy, erasable: fields.all.erasable === true, proved: fields.all.proved === true };
   }

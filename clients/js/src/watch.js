@@ -1,36 +1,32 @@
-import { type Bytes, Fields, parseJson, toBytes, toKey } from "./codec.js";
-import { type Change, type Entry, readEntry } from "./entry.js";
+import { Fields, parseJson, toBytes, toKey } from "./codec.js";
+import { readEntry } from "./entry.js";
 import { MalformedAnswerError, messageOf, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
-import { Backoff, type Call, type Exchange, type Http, isPassing, refusalOf } from "./http.js";
-import { type ReadOptions, type Reads, startsWith } from "./reads.js";
+import { Backoff, isPassing, refusalOf } from "./http.js";
+import { startsWith } from "./reads.js";
 import { equal } from "./verifier/bytes.js";
 
-export interface WatchOptions extends ReadOptions {
-  /** A table, or "*" for all but BlockDB's own. Default: "default". */
-  table?: string;
-  key?: Bytes;
-  prefix?: Bytes;
-  /** The first sequence; 0 is the beginning. Default: the entries that are written from now on. */
-  from?: number;
-  /** The `eventId` of the last entry that was processed. It takes the place of `from`. */
-  after?: string;
-  /** With shards, the only ledger to watch. */
-  ledgerId?: string;
-  /** Whether the events carry the values. Default: true. */
-  values?: boolean;
-  /** After this many milliseconds without even a heartbeat, the client connects again. Default: 45,000. */
-  maxSilence?: number;
-}
+/**
+ * @import { Entry } from "./entry.js"
+ * @import { Exchange, Http } from "./http.js"
+ * @import { Reads } from "./reads.js"
+ * @import { Call, Change, WatchOptions } from "./types.js"
+ */
 
-/** A server-sent event. A heartbeat is one without any field. */
-interface ServerEvent {
-  event?: string;
-  id?: string;
-  data?: string;
-}
+/**
+ * A server-sent event. A heartbeat is one without any field.
+ *
+ * @typedef {{event?: string, id?: string, data?: string}} ServerEvent
+ */
 
-/** Connects, and yields the events until the connection fails. It reads only while the caller asks for more. */
-async function* events(http: Http, exchange: Exchange, authorization: string | undefined, maxSilence: number) {
+/**
+ * Connects, and yields the events until the connection fails. It reads only while the caller asks for more.
+ *
+ * @param {Http} http
+ * @param {Exchange} exchange
+ * @param {string | undefined} authorization
+ * @param {number} maxSilence
+ */
+async function* events(http, exchange, authorization, maxSilence) {
   const response = await exchange.within(http.timeout, () => exchange.request(authorization));
   if (response.status >= 400) {
     const body = await exchange.within(http.timeout, () => http.bodyOf(response));
@@ -41,7 +37,8 @@ async function* events(http: Http, exchange: Exchange, authorization: string | u
   }
   const reader = response.body.getReader();
   const decoder = new TextDecoder();
-  let event: ServerEvent = {};
+  /** @type {ServerEvent} */
+  let event = {};
   let line = "";
   for (;;) {
     const { value } = await exchange.within(maxSilence, () => reader.read());
@@ -68,8 +65,13 @@ async function* events(http: Http, exchange: Exchange, authorization: string | u
   }
 }
 
-/** Reads an event of the type entry, or throws the refusal in one of the type error. */
-function entryOf({ event, data = "" }: ServerEvent): Entry {
+/**
+ * Reads an event of the type entry, or throws the refusal in one of the type error.
+ *
+ * @param {ServerEvent} event
+ * @returns {Entry}
+ */
+function entryOf({ event, data = "" }) {
   try {
     const fields = new Fields(parseJson(data));
     if (event === "error") {
@@ -83,12 +85,20 @@ function entryOf({ event, data = "" }: ServerEvent): Entry {
   }
 }
 
-/** Yields `undefined` once it knows its position, and then each entry once. It replaces lost connections. */
-async function* follow(http: Http, call: Call, { from, after, maxSilence = 45_000 }: WatchOptions) {
-  const delivered = new Map<string | undefined, number>();
+/**
+ * Yields `undefined` once it knows its position, and then each entry once. It replaces lost connections.
+ *
+ * @param {Http} http
+ * @param {Call} call
+ * @param {WatchOptions} options
+ */
+async function* follow(http, call, { from, after, maxSilence = 45_000 }) {
+  /** @type {Map<string | undefined, number>} */
+  const delivered = new Map();
   let position = after;
   let started = false;
-  let backoff: Backoff | undefined;
+  /** @type {Backoff | undefined} */
+  let backoff;
   for (;;) {
     const authorization = await http.authorization();
     const exchange = http.exchange({
@@ -130,13 +140,20 @@ async function* follow(http: Http, call: Call, { from, after, maxSilence = 45_00
   }
 }
 
-export async function watch(http: Http, reads: Reads, options: WatchOptions): Promise<AsyncGenerator<Change, void>> {
+/**
+ * @param {Http} http
+ * @param {Reads} reads
+ * @param {WatchOptions} options
+ * @returns {Promise<AsyncGenerator<Change, void>>}
+ */
+export async function watch(http, reads, options) {
   const { table = "default", values = true, ledgerId: ledger, signal } = options;
   const key = options.key === undefined ? undefined : toKey(options.key);
   const prefix = options.prefix === undefined ? undefined : toBytes(options.prefix, "prefix");
   const prove = reads.prover(options);
   const call = { path: "watch", query: { table, key, prefix, ledger, values, encoding: "base64" }, signal };
-  const proved = new Map<string | undefined, number>();
+  /** @type {Map<string | undefined, number>} */
+  const proved = new Map();
 
   async function* changes() {
     for await (const next of follow(http, call, options)) {
@@ -157,5 +174,5 @@ export async function watch(http: Http, reads: Reads, options: WatchOptions): Pr
   // Only the first result is no change: it says that the watch is connected.
   const generator = changes();
   await generator.next();
-  return generator as AsyncGenerator<Change, void>;
+  return /** @type {AsyncGenerator<Change, void>} */ (generator);
 }

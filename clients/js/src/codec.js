@@ -1,11 +1,15 @@
 import { base64 } from "./verifier/bytes.js";
 
-/** A key or a value. A string stands for its UTF-8. */
-export type Bytes = string | Uint8Array;
+/** @import { Bytes } from "./types.js" */
 
 const STRING_OR_NUMBER_OR_COLON = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*|:/g;
 
-export function toBytes(given: Bytes, what: string): Uint8Array {
+/**
+ * @param {Bytes} given
+ * @param {string} what
+ * @returns {Uint8Array}
+ */
+export function toBytes(given, what) {
   if (ArrayBuffer.isView(given)) {
     return new Uint8Array(given.buffer, given.byteOffset, given.byteLength);
   }
@@ -18,7 +22,11 @@ export function toBytes(given: Bytes, what: string): Uint8Array {
   return new TextEncoder().encode(given);
 }
 
-export function toKey(given: Bytes): Uint8Array {
+/**
+ * @param {Bytes} given
+ * @returns {Uint8Array}
+ */
+export function toKey(given) {
   const key = toBytes(given, "a key");
   if (key.length === 0) {
     throw new TypeError("a key must not be empty");
@@ -26,7 +34,11 @@ export function toKey(given: Bytes): Uint8Array {
   return key.slice();
 }
 
-export function toBase64(bytes: Uint8Array): string {
+/**
+ * @param {Uint8Array} bytes
+ * @returns {string}
+ */
+export function toBase64(bytes) {
   let binary = "";
   for (let at = 0; at < bytes.length; at += 8192) {
     binary += Reflect.apply(String.fromCharCode, null, bytes.subarray(at, at + 8192));
@@ -34,18 +46,33 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(binary);
 }
 
-export function toText(bytes: Uint8Array): string {
+/**
+ * @param {Uint8Array} bytes
+ * @returns {string}
+ */
+export function toText(bytes) {
   return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
 }
 
-/** Compares keys as the server orders them. */
-export function compare(one: Uint8Array, other: Uint8Array): number {
+/**
+ * Compares keys as the server orders them.
+ *
+ * @param {Uint8Array} one
+ * @param {Uint8Array} other
+ * @returns {number}
+ */
+export function compare(one, other) {
   const at = one.findIndex((byte, i) => byte !== other[i]);
   return at < 0 || at >= other.length ? one.length - other.length : one[at] - other[at];
 }
 
-function exactNumber(literal: string): number {
-  const digits = (text: string) => /[1-9](?:\d*[1-9])?/.exec(text.split(/e/i)[0].replace(".", ""))?.[0];
+/**
+ * @param {string} literal
+ * @returns {number}
+ */
+function exactNumber(literal) {
+  /** @param {string} text */
+  const digits = (text) => /[1-9](?:\d*[1-9])?/.exec(text.split(/e/i)[0].replace(".", ""))?.[0];
   const number = Number(literal);
   if (digits(String(number)) !== digits(literal)) {
     throw new RangeError(`a JavaScript number cannot hold ${literal}: use json(String), or give json a decimal type`);
@@ -53,10 +80,17 @@ function exactNumber(literal: string): number {
   return number;
 }
 
-/** Like `JSON.parse`, but it loses nothing: `number` converts the text of each number, and a doubled name is refused. */
-export function parseJson(text: string, number: (literal: string) => unknown = exactNumber): unknown {
+/**
+ * Like `JSON.parse`, but it loses nothing: `number` converts the text of each number, and a doubled name is refused.
+ *
+ * @param {string} text
+ * @param {(literal: string) => unknown} [number]
+ * @returns {unknown}
+ */
+export function parseJson(text, number = exactNumber) {
   JSON.parse(text); // The expression below takes only valid JSON apart correctly.
-  const literals: string[] = [];
+  /** @type {string[]} */
+  const literals = [];
   let names = 1; // The reviver also sees the whole text under a name.
   const indexed = text.replace(STRING_OR_NUMBER_OR_COLON, (token) => {
     names += token === ":" ? 1 : 0;
@@ -74,55 +108,98 @@ export function parseJson(text: string, number: (literal: string) => unknown = e
 
 /** A JSON object of an answer. Its methods throw if a field is missing or has another type. */
 export class Fields {
-  readonly all: Record<string, unknown>;
+  all;
 
-  constructor(json: unknown) {
+  /** @param {unknown} json */
+  constructor(json) {
     if (typeof json !== "object" || json === null || Array.isArray(json)) {
       throw new TypeError("expected a JSON object");
     }
-    this.all = json as Record<string, unknown>;
+    this.all = /** @type {Record<string, unknown>} */ (json);
   }
 
-  static ofSuccess(text: string, number?: (literal: string) => unknown): Fields {
+  /**
+   * @param {string} text
+   * @param {(literal: string) => unknown} [number]
+   * @returns {Fields}
+   */
+  static ofSuccess(text, number) {
     const fields = new Fields(parseJson(text, number));
     fields.#take("success", fields.all.success === true);
     return fields;
   }
 
-  #take<T>(name: string, fits: boolean): T {
+  /**
+   * @template T
+   * @param {string} name
+   * @param {boolean} fits
+   * @returns {T}
+   */
+  #take(name, fits) {
     if (!fits) {
       throw new TypeError(`the field ${name} is missing or wrong; the server may have another version`);
     }
-    return this.all[name] as T;
+    return /** @type {T} */ (this.all[name]);
   }
 
-  has(name: string): boolean {
+  /**
+   * @param {string} name
+   * @returns {boolean}
+   */
+  has(name) {
     return this.all[name] !== undefined && this.all[name] !== null;
   }
 
-  text(name: string, form = /^/): string {
+  /**
+   * @param {string} name
+   * @param {RegExp} [form]
+   * @returns {string}
+   */
+  text(name, form = /^/) {
     const text = this.all[name];
     return this.#take(name, typeof text === "string" && form.test(text));
   }
 
-  count(name: string): number {
+  /**
+   * @param {string} name
+   * @returns {number}
+   */
+  count(name) {
     return this.#take(name, Number.isSafeInteger(this.all[name]) && Number(this.all[name]) >= 0);
   }
 
-  textIfAny(name: string): string | undefined {
+  /**
+   * @param {string} name
+   * @returns {string | undefined}
+   */
+  textIfAny(name) {
     return this.has(name) ? this.text(name) : undefined;
   }
 
-  countIfAny(name: string): number | undefined {
+  /**
+   * @param {string} name
+   * @returns {number | undefined}
+   */
+  countIfAny(name) {
     return this.has(name) ? this.count(name) : undefined;
   }
 
-  bytes(name: string): Uint8Array {
+  /**
+   * @param {string} name
+   * @returns {Uint8Array}
+   */
+  bytes(name) {
     const encoding = this.text("encoding", /^(base64|text)$/);
     return encoding === "base64" ? base64(this.all[name], name) : toBytes(this.text(name), name);
   }
 
-  list(name: string): Fields[] {
-    return this.#take<unknown[]>(name, Array.isArray(this.all[name])).map((item) => new Fields(item));
+  /**
+   * @param {string} name
+   * @returns {Fields[]}
+   */
+  list(name) {
+    /** @type {unknown[]} */
+    const items = this.#take(name, Array.isArray(this.all[name]));
+    return items.map((item) => new Fields(item));
   }
 }

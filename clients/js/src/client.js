@@ -1,0 +1,290 @@
+import { parseJson, toKey } from "./codec.js";
+import { messageOf } from "./errors.js";
+import { Http } from "./http.js";
+import { ProvedReads } from "./proved.js";
+import { Reads } from "./reads.js";
+import { transact } from "./transaction.js";
+import { Trust } from "./trust.js";
+import { parsePolicy } from "./verifier/witnesses.js";
+import { watch } from "./watch.js";
+import { Writes } from "./writes.js";
+
+/**
+ * @import { Entry } from "./entry.js"
+ * @import { Bundle, Bytes, Call, CallOptions, Change, Checkpoint, Commit } from "./types.js"
+ * @import { Condition, FindOptions, GetOptions, Group, GroupOptions, ListOptions } from "./types.js"
+ * @import { Operation, Options, ProofOptions, PutOptions, ReadOptions, RequestOptions, ScanOptions } from "./types.js"
+ * @import { Table, TransactOptions, Transaction, WatchOptions, WriteOptions } from "./types.js"
+ */
+
+/**
+ * A client of a BlockDB server, or of several that serve the same database. One is enough for a program, and its calls may
+ * overlap. It retries without writing twice.
+ *
+ * With `keys`, each entry that it returns is proved by its receipt. No receipt proves that a key is absent, that a revision is
+ * the newest one, or that a list is complete. The mode `proved` proves these too.
+ */
+export class BlockDb {
+  #http;
+  #reads;
+  #writes;
+  #proved;
+
+  /**
+   * @param {string | readonly string[]} address such as "http://localhost:8080"
+   * @param {Options} [options]
+   */
+  constructor(address, options = {}) {
+    this.#http = new Http([address].flat(), options);
+    // Keys that are undefined by mistake must not switch the verification off.
+    const trust =
+      "keys" in options || options.proved || options.threshold || options.checkpoints
+        ? new Trust(this.#http, options)
+        : undefined;
+    this.#proved = trust && options.proved ? new ProvedReads(trust) : undefined;
+    this.#reads = new Reads(this.#http, trust, !this.#proved);
+    this.#writes = new Writes(this.#http, trust, this.#proved);
+  }
+
+  /**
+   * @param {ReadOptions} options
+   * @returns {ProvedReads | Reads}
+   */
+  #readsFor({ verify = true }) {
+    return (verify && this.#proved) || this.#reads;
+  }
+
+  /**
+   * Resolves when the value is on disk. In a write-once table, the same value again gives the first commit.
+   *
+   * @param {Bytes} key
+   * @param {Bytes} value
+   * @param {PutOptions} [options]
+   * @returns {Promise<Commit>}
+   */
+  put(key, value, options = {}) {
+    return this.batch([{ ...options, type: "put", key, value }], options);
+  }
+
+  /**
+   * Deletes a key of a versioned table. Its history stays. The server refuses if the key is absent.
+   *
+   * @param {Bytes} key
+   * @param {WriteOptions & Pick<Condition, "ifSequence">} [options]
+   * @returns {Promise<Commit>}
+   */
+  delete(key, options = {}) {
+    return this.batch([{ ...options, type: "delete", key }], options);
+  }
+
+  /**
+   * Writes all operations, or none if one of them is refused.
+   *
+   * @param {readonly Operation[]} operations
+   * @param {WriteOptions} [options]
+   * @returns {Promise<Commit>}
+   */
+  batch(operations, options = {}) {
+    return this.#writes.batch(operations, options);
+  }
+
+  /**
+   * Runs a function in a transaction, commits it, and returns the function's result. If the function throws, nothing is
+   * written. After a conflict or a lost connection it runs again, so it must not do anything that cannot be repeated.
+   *
+   * @template T
+   * @param {(transaction: Transaction) => T | Promise<T>} work
+   * @param {TransactOptions} [options]
+   * @returns {Promise<T>}
+   */
+  transact(work, options = {}) {
+    return transact({ http: this.#http, reads: this.#reads, writes: this.#writes }, work, options);
+  }
+
+  /**
+   * Creates a table. Creating it again with the same properties has no effect.
+   *
+   * @param {string} name
+   * @param {Pick<Table, "policy"> & { erasable?: boolean; proved?: boolean } & CallOptions} options
+   * @returns {Promise<Table>}
+   */
+  createTable(name, options) {
+    return this.#writes.createTable(
+      { name, policy: options.policy, erasable: options.erasable ?? false, proved: options.proved },
+      options.signal,
+    );
+  }
+
+  /**
+   * Switches the proofs of state of a table on or off. Only admins may.
+   *
+   * @param {string} name
+   * @param {boolean} proved
+   * @param {CallOptions} [options]
+   * @returns {Promise<Table>}
+   */
+  setProved(name, proved, options = {}) {
+    return this.#writes.setProved(name, proved, options.signal);
+  }
+
+  /**
+   * The tables, as the server lists them.
+   *
+   * @param {CallOptions} [options]
+   * @returns {Promise<Table[]>}
+   */
+  tables(options = {}) {
+    return this.#writes.tables(options.signal);
+  }
+
+  /**
+   * The newest value of a key; undefined if it was never written, was deleted, or has expired.
+   *
+   * @param {Bytes} key
+   * @param {GetOptions} [options]
+   * @returns {Promise<Entry | undefined>}
+   */
+  get(key, options = {}) {
+    return this.#readsFor(options).get(key, options);
+  }
+
+  /**
+   * The entries of a table in the order of their keys. Pages are fetched as they are needed, and show one moment.
+   *
+   * @param {ScanOptions} [options]
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  scan(options = {}) {
+    return this.#readsFor(options).scan(options);
+  }
+
+  /**
+   * The entries whose JSON values meet a condition, as the server judges it. Pages are fetched as in `scan`.
+   *
+   * @param {FindOptions} options
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  find(options) {
+    return this.#reads.find(options);
+  }
+
+  /**
+   * Counts and exact sums of the entries that a search finds. They have no proof: with keys, pass `verify: false`.
+   *
+   * @param {GroupOptions} options
+   * @returns {AsyncGenerator<Group, void>}
+   */
+  groups(options) {
+    return this.#reads.groups(options);
+  }
+
+  /**
+   * All revisions of a key with its deletions, the oldest first. Pages are fetched as in `scan`.
+   *
+   * @param {Bytes} key
+   * @param {ListOptions} [options]
+   * @returns {AsyncGenerator<Entry, void>}
+   */
+  history(key, options = {}) {
+    return this.#readsFor(options).history(key, options);
+  }
+
+  /**
+   * Follows new entries, each once and in the order of its ledger, also across lost connections. Resolves when it is
+   * connected. To end it, leave the loop, call `return`, or abort the signal.
+   *
+   * @param {WatchOptions} [options]
+   * @returns {Promise<AsyncGenerator<Change, void>>}
+   */
+  watch(options = {}) {
+    return watch(this.#http, this.#reads, options);
+  }
+
+  /**
+   * The proved entry of a key with this sequence, or its newest one. It may be a deletion, or have expired. Needs keys.
+   * `witnesses` is the text of a policy, whose witnesses must have cosigned the receipt.
+   *
+   * @param {Bytes} key
+   * @param {{ table?: string; sequence?: number; witnesses?: string } & CallOptions} [options]
+   * @returns {Promise<Entry | undefined>}
+   */
+  async receipt(key, options = {}) {
+    const { table = "default", sequence, witnesses = "", signal } = options;
+    // A policy that is undefined by mistake must not switch the demand off.
+    const policy =
+      "witnesses" in options
+        ? await parsePolicy(witnesses).catch((error) => {
+            throw new TypeError(`the option witnesses is wrong: ${messageOf(error)}`);
+          })
+        : undefined;
+    return this.#reads.trust().entry(table, toKey(key), sequence, signal, policy);
+  }
+
+  /**
+   * A whole proof of state, after checking it, as `check-state` and `checkState` read it. Needs the mode `proved`.
+   *
+   * @param {ProofOptions} [options]
+   * @returns {Promise<string>}
+   */
+  async stateProof(options = {}) {
+    if (!this.#proved) {
+      throw new TypeError("a proof of state needs a client with the options keys and proved: true");
+    }
+    return this.#proved.proof(options);
+  }
+
+  /**
+   * The proof that all of a transaction has happened, after checking it. Needs keys.
+   *
+   * @param {string} transactionId
+   * @param {CallOptions} [options]
+   * @returns {Promise<Bundle>}
+   */
+  async bundle(transactionId, options = {}) {
+    return this.#reads.trust().bundle(transactionId, options.signal);
+  }
+
+  /**
+   * The newest checkpoint of each ledger, after checking that it continues the remembered one. Needs keys.
+   *
+   * @param {CallOptions} [options]
+   * @returns {Promise<Checkpoint[]>}
+   */
+  async checkpoints(options = {}) {
+    return this.#reads.trust().checkpoints(options.signal);
+  }
+
+  /**
+   * Calls a route for which the client has no method, and returns the JSON of its answer. Nothing in the answer is proved.
+   * Only a GET is repeated after it may have arrived.
+   *
+   * @template [T=unknown]
+   * @param {string} path below /api/v1/, such as "ledger/blocks", or from the root, such as "/health"
+   * @param {RequestOptions & { number?: (literal: string) => unknown }} [options] `number` is as in `Entry.json`; default: `Number`
+   * @returns {Promise<T>}
+   */
+  request(path, { number = Number, ...options } = {}) {
+    return this.#http.send(callOf(path, options), (text) => /** @type {T} */ (parseJson(text, number)));
+  }
+
+  /**
+   * Like `request`, but it returns the answer as text.
+   *
+   * @param {string} path
+   * @param {RequestOptions} [options]
+   * @returns {Promise<string>}
+   */
+  requestText(path, options = {}) {
+    return this.#http.send(callOf(path, { ...options, headers: { Accept: "*/*", ...options.headers } }), String);
+  }
+}
+
+/**
+ * @param {string} path
+ * @param {RequestOptions} options
+ * @returns {Call}
+ */
+function callOf(path, options) {
+  const { body, method = body ? "POST" : "GET" } = options;
+  return { ...options, path, write: method === "GET" ? undefined : "once" };
+}

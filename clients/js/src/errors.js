@@ -1,0 +1,187 @@
+/**
+ * @import { Problem } from "./types.js"
+ * @import { Checkpoint } from "./verifier/checkpoint.js"
+ */
+
+/** The base of the client's errors. A wrong argument causes a `TypeError` instead. */
+export class BlockDbError extends Error {
+  name = "BlockDbError";
+  /**
+   * The name that the server gives the error, such as `DuplicateKey`. The client's own errors have names of their own.
+   *
+   * @readonly
+   */
+  code;
+  /** Whether the call can be made again without writing twice. That does not say that it will succeed. @readonly */
+  retrySafe;
+
+  /**
+   * @param {string} code
+   * @param {string} message
+   * @param {unknown} [cause]
+   * @param {boolean} [retrySafe]
+   */
+  constructor(code, message, cause, retrySafe = true) {
+    super(message, cause === undefined ? {} : { cause });
+    this.code = code;
+    this.retrySafe = retrySafe;
+  }
+}
+
+/** The server has refused the call, and nothing was written. The code is `HTTP` if another program has answered. */
+export class RefusedError extends BlockDbError {
+  name = "RefusedError";
+  /** @readonly */
+  status;
+  /** The rule that has refused a write, such as `CONDITION_FAILED`. @readonly */
+  reason;
+  /** The indexes of the operations of a batch that caused the refusal. @readonly */
+  operations;
+  /** The sequence of the newest revision, if a condition has failed and the key is present. @readonly */
+  currentSequence;
+  /** How many milliseconds the server asks to wait. @readonly */
+  retryAfter;
+
+  /** @param {Problem} problem */
+  constructor(problem) {
+    super(problem.code, `${problem.code} (${problem.status}): ${problem.message}`, undefined, problem.retrySafe);
+    this.status = problem.status;
+    this.reason = problem.reason;
+    this.operations = problem.operations ?? [];
+    this.currentSequence = problem.currentSequence;
+    this.retryAfter = problem.retryAfter;
+  }
+}
+
+/** No server has answered, and nothing was written. */
+export class UnreachableError extends BlockDbError {
+  name = "UnreachableError";
+
+  /**
+   * @param {string} message
+   * @param {unknown} [cause]
+   */
+  constructor(message, cause) {
+    super("Unreachable", message, cause);
+  }
+}
+
+/** An answer does not follow the protocol. */
+export class MalformedAnswerError extends BlockDbError {
+  name = "MalformedAnswerError";
+
+  /**
+   * @param {string} message
+   * @param {unknown} [cause]
+   */
+  constructor(message, cause) {
+    super("MalformedAnswer", message, cause);
+  }
+}
+
+/** A write may have been done. `cause` is the last failure. */
+export class OutcomeUnknownError extends BlockDbError {
+  name = "OutcomeUnknownError";
+  /** Give it to the same write to repeat that safely. A put to a write-once table needs none. @readonly */
+  requestId;
+
+  /**
+   * @param {unknown} cause
+   * @param {boolean} retrySafe
+   * @param {string} [requestId]
+   */
+  constructor(cause, retrySafe, requestId) {
+    const advice = retrySafe && requestId ? `; repeat it with the requestId ${requestId}` : "";
+    super("OutcomeUnknown", `the write may have been done: ${messageOf(cause)}${advice}`, cause, retrySafe);
+    this.requestId = requestId;
+  }
+}
+
+/** A proof is not valid, or it proves something else than what was asked. */
+export class UnprovedError extends BlockDbError {
+  name = "UnprovedError";
+  /** The proof as the server has sent it, or an empty text. @readonly */
+  evidence;
+
+  /**
+   * @param {string} message
+   * @param {string} [evidence]
+   * @param {unknown} [cause]
+   * @param {string} [code]
+   */
+  constructor(message, evidence = "", cause, code = "Unproved") {
+    super(code, message, cause);
+    this.evidence = evidence;
+  }
+}
+
+/** The server answers with an older state of the same history than the client has seen before. */
+export class StaleCheckpointError extends UnprovedError {
+  name = "StaleCheckpointError";
+
+  /**
+   * @param {Checkpoint} remembered
+   * @param {Checkpoint} received
+   */
+  constructor(remembered, received) {
+    const message = `the server answers with ${received.size} blocks, but ${remembered.size} are known`;
+    super(`ledger ${received.origin}: ${message}`, received.note, undefined, "StaleCheckpoint");
+  }
+}
+
+/** The server's history does not continue the remembered one: it was forked or rewound. Keep both checkpoints. */
+export class LedgerConflictError extends UnprovedError {
+  name = "LedgerConflictError";
+  /** The signed note that the client has trusted, and still remembers. @readonly */
+  remembered;
+  /** The signed note that contradicts it. @readonly */
+  received;
+  /**
+   * The ids of the keys that have signed both notes, if these have the same size. Anybody can check that.
+   *
+   * @readonly
+   */
+  convicted;
+
+  /**
+   * @param {string} why
+   * @param {Checkpoint} remembered
+   * @param {Checkpoint} received
+   * @param {string[]} convicted
+   * @param {unknown} [cause]
+   */
+  constructor(why, remembered, received, convicted, cause) {
+    super(
+      `ledger ${remembered.origin}: the server's history of ${received.size} blocks does not continue the remembered one ` +
+        `of ${remembered.size}: ${why}. Keep both checkpoints: they are the evidence`,
+      received.note,
+      cause,
+      "LedgerConflict",
+    );
+    this.remembered = remembered.note;
+    this.received = received.note;
+    this.convicted = convicted;
+  }
+}
+
+/**
+ * @param {unknown} error
+ * @returns {string}
+ */
+export function messageOf(error) {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/**
+ * A handler for `catch` that turns refusals with these codes into `undefined`.
+ *
+ * @param {string[]} codes
+ * @returns {(error: unknown) => undefined}
+ */
+export function absentIf(...codes) {
+  return (error) => {
+    if (!(error instanceof RefusedError && codes.includes(error.code))) {
+      throw error;
+    }
+  };
+}

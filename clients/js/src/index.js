@@ -1,0 +1,43 @@
+export { BlockDb } from "./client.js";
+export {
+  BlockDbError,
+  LedgerConflictError,
+  MalformedAnswerError,
+  OutcomeUnknownError,
+  RefusedError,
+  StaleCheckpointError,
+  UnprovedError,
+  UnreachableError,
+} from "./errors.js";
+export { quote } from "./reads.js";
+
+/**
+ * @typedef {import("./types.js").At} At
+ * @typedef {import("./types.js").Bundle} Bundle
+ * @typedef {import("./types.js").Bytes} Bytes
+ * @typedef {import("./types.js").CallOptions} CallOptions
+ * @typedef {import("./types.js").Change} Change
+ * @typedef {import("./types.js").Checkpoint} Checkpoint
+ * @typedef {import("./types.js").CheckpointStore} CheckpointStore
+ * @typedef {import("./types.js").Commit} Commit
+ * @typedef {import("./types.js").Condition} Condition
+ * @typedef {import("./entry.js").Entry} Entry
+ * @typedef {import("./types.js").FindOptions} FindOptions
+ * @typedef {import("./types.js").GetOptions} GetOptions
+ * @typedef {import("./types.js").Group} Group
+ * @typedef {import("./types.js").GroupOptions} GroupOptions
+ * @typedef {import("./types.js").ListOptions} ListOptions
+ * @typedef {import("./types.js").Operation} Operation
+ * @typedef {import("./types.js").Options} Options
+ * @typedef {import("./types.js").Proof} Proof
+ * @typedef {import("./types.js").ProofOptions} ProofOptions
+ * @typedef {import("./types.js").PutOptions} PutOptions
+ * @typedef {import("./types.js").ReadOptions} ReadOptions
+ * @typedef {import("./types.js").RequestOptions} RequestOptions
+ * @typedef {import("./types.js").ScanOptions} ScanOptions
+ * @typedef {import("./types.js").Table} Table
+ * @typedef {import("./types.js").TransactOptions} TransactOptions
+ * @typedef {import("./types.js").Transaction} Transaction
+ * @typedef {import("./types.js").WatchOptions} WatchOptions
+ * @typedef {import("./types.js").WriteOptions} WriteOptions
+ */

@@ -1,0 +1,272 @@
+// The types that several files share. The other files are plain JavaScript, so the server's pages load them without a build.
+
+import type { Entry } from "./entry.js";
+
+export interface Options extends HttpOptions, TrustOptions {
+  /**
+   * Proves each `get`, `history` and `scan` with a proof of state that has all of this client's writes. Other reads throw.
+   * It needs `keys`, and tables that are proved.
+   */
+  proved?: boolean;
+}
+
+export interface HttpOptions {
+  /** An API token, or a function that is called before each attempt and may return a renewed one. */
+  token?: string | (() => string | Promise<string>);
+  /** The name and the password of a principal, instead of a token. */
+  login?: { username: string; password: string };
+  /** Sends the requests instead of the global `fetch`, for example with certificates of your own. */
+  fetch?: (url: string, init: RequestInit) => Promise<Response>;
+  /** How many milliseconds one attempt may take. Default: 15,000. */
+  timeout?: number;
+  /** No attempt starts later than this many milliseconds after the first one. Default: 60,000. */
+  retryFor?: number;
+  /** A longer answer is refused. Default: 64 MiB. */
+  maxAnswerBytes?: number;
+}
+
+export interface CallOptions {
+  /** Ends the call with the signal's reason. A write that may have arrived ends with an `OutcomeUnknownError`. */
+  signal?: AbortSignal;
+}
+
+export type Query = Record<string, string | number | boolean | Uint8Array | undefined>;
+
+export interface RequestOptions extends CallOptions {
+  /** Default: "POST" with a body, else "GET". */
+  method?: string;
+  /** Parameters that are `undefined` or `false` are left out. Bytes are sent in base64. */
+  query?: Query;
+  /** A `Blob` is sent as it is, and any other object as JSON. */
+  body?: object;
+  headers?: Record<string, string>;
+  /** Replaces the client's `timeout`. */
+  timeout?: number;
+  /** Replaces the client's `retryFor`. With 0 there is one attempt. */
+  retryFor?: number;
+}
+
+export interface Call extends RequestOptions {
+  /** Below /api/v1/, unless it begins with a slash. */
+  path: string;
+  /** Whether the call writes, and if so, whether it may arrive twice. */
+  write?: "repeatable" | "once";
+  requestId?: string;
+}
+
+/** A key or a value. A string stands for its UTF-8. */
+export type Bytes = string | Uint8Array;
+
+/** What the client has checked to prove an entry. */
+export interface Proof {
+  /** The receipt as JSON. Anybody can check it with the public key. */
+  receipt?: string;
+  /** In the mode `proved`, instead of a receipt: the page of the proof of state that has the entry, as JSON. */
+  state?: string;
+  /** How many of your signers have signed it. */
+  signers: number;
+}
+
+/** An entry that a watch delivers. */
+export interface Change extends Entry {
+  /** Give it to `watch` as `after` to continue behind this entry, also in another process. */
+  readonly eventId: string;
+}
+
+/** An earlier state: the height of a block, a time, or with shards a cut such as "12.40.7". */
+export type At = number | Date | string;
+
+export interface ReadOptions extends CallOptions {
+  /** Default: "default". */
+  table?: string;
+  /** Whether each entry must be proved. Default: whether the client has keys. */
+  verify?: boolean;
+}
+
+export interface GetOptions extends ReadOptions {
+  at?: At;
+}
+
+export interface ListOptions extends ReadOptions {
+  /** How many entries one request brings, at most 1,000. */
+  pageSize?: number;
+}
+
+export interface Range {
+  prefix?: Bytes;
+  /** The first key. */
+  from?: Bytes;
+  /** The key behind the last one. */
+  to?: Bytes;
+}
+
+export interface ScanOptions extends ListOptions, GetOptions, Range {
+  reverse?: boolean;
+}
+
+export interface FindOptions extends ListOptions, GetOptions {
+  /** A condition on the JSON values, such as `city = "Basel" and total > 100`. */
+  where?: string;
+  /** Fields to sort by, such as "date:desc". */
+  order?: string;
+  /** How many entries the server may read before it gives up. */
+  scanLimit?: number;
+}
+
+export interface GroupOptions extends Omit<FindOptions, "order"> {
+  groupBy?: string;
+  sum?: string;
+  min?: string;
+  max?: string;
+}
+
+export interface Group {
+  count: number;
+  /** By names such as "sum(total)". Numbers are strings with all their digits. */
+  values: Record<string, string | boolean | null>;
+}
+
+export interface Page<T> {
+  items: T[];
+  cursor?: string;
+}
+
+export interface Condition {
+  /** Writes only if the key's newest revision has this sequence. */
+  ifSequence?: number;
+  /** Writes only if the key was never written, was deleted, or has expired. */
+  ifAbsent?: boolean;
+}
+
+export type Operation = Condition & { key: Bytes; table?: string } & (
+    | { type: "put"; value: Bytes; ttlSeconds?: number }
+    | { type: "delete" }
+  );
+
+export interface WriteOptions extends CallOptions {
+  /** Default: "default". */
+  table?: string;
+  /** For 24 hours, the same write with the same id is not done twice. The client makes an id where a write needs one. */
+  requestId?: string;
+}
+
+export interface PutOptions extends WriteOptions, Condition {
+  /** The value expires after this time. The table must be versioned. */
+  ttlSeconds?: number;
+}
+
+/** Where a write is, as the server says. It is on disk, but only its receipt proves it. */
+export interface Commit {
+  ledgerId: string;
+  /** The sequence of the first operation. */
+  sequence: number;
+  height: number;
+  blockHash: string;
+  /** In microseconds since the Unix epoch. */
+  timestamp: number;
+  /** Whether the same write had been done before. */
+  existing: boolean;
+  /** The id for `bundle`, if the batch spans several shards. */
+  transactionId?: string;
+}
+
+export interface Table {
+  name: string;
+  policy: "write-once" | "versioned";
+  /** Whether its values can be erased one day. */
+  erasable: boolean;
+  /** Whether it has proofs of state. */
+  proved: boolean;
+}
+
+export interface TransactOptions extends CallOptions {
+  /** It can read any amount at one moment, and meets no conflict. */
+  readOnly?: boolean;
+}
+
+/** Reads and writes that take effect together or not at all. Its reads see its own writes. */
+export interface Transaction {
+  /** After the commit, `bundle` proves the transaction by this id. */
+  readonly id: string;
+  /** With `forUpdate`, it locks the key until the end. */
+  get(key: Bytes, options?: Omit<ReadOptions, "signal"> & { forUpdate?: boolean }): Promise<Entry | undefined>;
+  scan(options?: Omit<ListOptions, "signal"> & Range): AsyncGenerator<Entry, void>;
+  put(key: Bytes, value: Bytes, options?: { table?: string; ttlSeconds?: number }): Promise<void>;
+  delete(key: Bytes, options?: { table?: string }): Promise<void>;
+}
+
+export interface WatchOptions extends ReadOptions {
+  /** A table, or "*" for all but BlockDB's own. Default: "default". */
+  table?: string;
+  key?: Bytes;
+  prefix?: Bytes;
+  /** The first sequence; 0 is the beginning. Default: the entries that are written from now on. */
+  from?: number;
+  /** The `eventId` of the last entry that was processed. It takes the place of `from`. */
+  after?: string;
+  /** With shards, the only ledger to watch. */
+  ledgerId?: string;
+  /** Whether the events carry the values. Default: true. */
+  values?: boolean;
+  /** After this many milliseconds without even a heartbeat, the client connects again. Default: 45,000. */
+  maxSilence?: number;
+}
+
+/** Asks for the newest revision of the key `get`, for the revisions of the key `history`, or else for a list. */
+export interface ProofOptions extends Omit<ListOptions & GetOptions, "verify">, Range {
+  get?: Bytes;
+  history?: Bytes;
+}
+
+/** Where a write is, as its answer says. A transaction may also have written to other shards. */
+export interface Written {
+  ledgerId: string;
+  height: number;
+  transactionId?: string;
+}
+
+/** Keeps the newest trusted checkpoint of each ledger, as the text of its signed note. */
+export interface CheckpointStore {
+  load(ledgerId: string): Promise<string | undefined>;
+  /** In one step: stores `next` if the store still has `expected`, and says whether it had. */
+  replace(ledgerId: string, expected: string | undefined, next: string): Promise<boolean>;
+}
+
+export interface TrustOptions {
+  /**
+   * The ledger's public keys, as `blockdb-cli key` prints them. With them, every read is verified. In a text, each line is a
+   * signer, or each paragraph if it has empty lines. In an array, each element is a signer.
+   */
+  keys?: string | readonly string[];
+  /** How many signers must have signed, in each ledger. Default: 1. */
+  threshold?: number;
+  /** Where the newest checkpoints are kept. Default: in memory, so that each run accepts the first one that it sees. */
+  checkpoints?: CheckpointStore;
+}
+
+/** A signed state of a ledger. */
+export interface Checkpoint {
+  ledgerId: string;
+  /** The number of blocks. */
+  size: number;
+  note: string;
+}
+
+/** The proof that a transaction has written exactly these entries. It has no values. */
+export interface Bundle {
+  /** Anybody can check this text with the public keys. */
+  json: string;
+  writes: { table: string; key: Uint8Array; deleted: boolean; ledgerId: string; sequence: number; height: number }[];
+}
+
+/** What a refusal says. */
+export interface Problem {
+  status: number;
+  code: string;
+  message: string;
+  retrySafe?: boolean;
+  reason?: string;
+  operations?: number[];
+  currentSequence?: number;
+  retryAfter?: number;
+}

@@ -70,6 +70,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
+    <lit-html.version>3.3.2</lit-html.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
     <logback.version>1.6.6</logback.version>
     <lz4.version>1.13.0</lz4.version>

@@ -134,20 +134,60 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
-      <!-- The pages check proofs with the verifier of the JavaScript client. -->
+      <!-- The pages use the JavaScript client, and check proofs with its verifier. -->
       <resource>
-        <targetPath>io/blockdb/server/http/docs</targetPath>
-        <directory>../clients/js/src/verifier</directory>
+        <targetPath>io/blockdb/server/http/console/client</targetPath>
+        <directory>../clients/js/src</directory>
         <excludes>
-          <exclude>index.js</exclude>
-          <exclude>layout.js</exclude>
-          <exclude>search.js</exclude>
-          <exclude>state.js</exclude>
-          <exclude>witnesses.js</exclude>
+          <exclude>node.js</exclude>
+          <exclude>types.ts</exclude>
         </excludes>
+      </resource>
+      <!-- The parts of lit-html that the console imports. -->
+      <resource>
+        <targetPath>io/blockdb/server/http/console/lit</targetPath>
+        <directory>${project.build.directory}/webjars/META-INF/resources/webjars/lit-html/${lit-html.version}</directory>
+        <includes>
+          <include>lit-html.js</include>
+          <include>async-directive.js</include>
+          <include>directive.js</include>
+          <include>directive-helpers.js</include>
+          <include>directives/class-map.js</include>
+          <include>directives/if-defined.js</include>
+          <include>directives/keyed.js</include>
+          <include>directives/live.js</include>
+          <include>directives/private-async-helpers.js</include>
+          <include>directives/ref.js</include>
+          <include>directives/repeat.js</include>
+          <include>directives/until.js</include>
+        </includes>
       </resource>
     </resources>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>lit-html</id>
+            <goals>
+              <goal>unpack</goal>
+            </goals>
+            <phase>generate-resources</phase>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>lit-html</artifactId>
+                  <version>${lit-html.version}</version>
+                </artifactItem>
+              </artifactItems>
+              <includes>**/*.js</includes>
+              <outputDirectory>${project.build.directory}/webjars</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- Makes the classes of gRPC's messages from src/main/proto. Maven downloads the compiler. -->
       <plugin>
         <groupId>io.github.ascopes</groupId>

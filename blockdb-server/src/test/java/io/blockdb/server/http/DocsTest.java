@@ -30,19 +30,19 @@ class DocsTest {
             Pattern.compile("(?:href|src)=\"((?!data:)[^\"#][^\"]*)\"|from \"([^\"]+)\"|fetch\\(base \\+ \"([^\"]+)\"");
 
     private static final List<String> SCRIPTS = List.of(
-            "answer.js",
-            "bytes.js",
-            "checkpoint.js",
-            "docs.js",
-            "element.js",
-            "json.js",
-            "ledger.js",
-            "proof.js",
-            "receipt.js",
-            "refused.js",
-            "request.js",
-            "session.js",
-            "tree.js");
+            "/docs/answer.js",
+            "/console/client/verifier/bytes.js",
+            "/console/client/verifier/checkpoint.js",
+            "/docs/docs.js",
+            "/docs/element.js",
+            "/console/client/verifier/json.js",
+            "/docs/ledger.js",
+            "/docs/proof.js",
+            "/console/client/verifier/receipt.js",
+            "/console/client/verifier/refused.js",
+            "/docs/request.js",
+            "/docs/session.js",
+            "/console/client/verifier/tree.js");
 
     @TempDir
     private Path directory;
@@ -91,22 +91,22 @@ class DocsTest {
                         "/docs",
                         "/docs/answer.js",
                         "/docs/base.css",
-                        "/docs/bytes.js",
-                        "/docs/checkpoint.js",
+                        "/console/client/verifier/bytes.js",
+                        "/console/client/verifier/checkpoint.js",
                         "/docs/docs.css",
                         "/docs/docs.js",
                         "/docs/element.js",
                         "/docs/icon.svg",
-                        "/docs/json.js",
+                        "/console/client/verifier/json.js",
                         "/docs/ledger.css",
                         "/docs/ledger.js",
                         "/docs/proof.css",
                         "/docs/proof.js",
-                        "/docs/receipt.js",
-                        "/docs/refused.js",
+                        "/console/client/verifier/receipt.js",
+                        "/console/client/verifier/refused.js",
                         "/docs/request.js",
                         "/docs/session.js",
-                        "/docs/tree.js",
+                        "/console/client/verifier/tree.js",
                         "/check",
                         "/ledger",
                         "/openapi.json"),
@@ -122,7 +122,7 @@ class DocsTest {
             assertFalse(hasAttributes(page), name + ": style or handlers within");
         }
         for (String script : SCRIPTS) {
-            String text = server.get("/docs/" + script).body();
+            String text = server.get(script).body();
             for (String forbidden :
                     new String[] {"innerHTML", "outerHTML", "insertAdjacentHTML", "eval(", ".style", "http:"}) {
                 assertFalse(text.contains(forbidden), script + " has " + forbidden);
@@ -210,7 +210,32 @@ class DocsTest {
         assertEquals("docs", links.field("docs"));
         assertTrue(links.header("Vary").contains("Accept"), links::toString);
         Answer browser = server.get("/", "Accept: text/html,application/xhtml+xml,*/*;q=0.8");
-        assertEquals(303, browser.status());
-        assertEquals("docs", browser.header("Location"));
+        assertEquals(200, browser.status(), browser::toString);
+        assertEquals(WebFile.text("console/index.html"), browser.body());
+        assertEquals(WebFile.POLICY, browser.header("Content-Security-Policy"));
+    }
+
+    @Test
+    void theConsoleServesOnlyItsOwnFiles() throws IOException {
+        for (String name : List.of("client/index.js", "client/verifier/state.js", "lit/lit-html.js")) {
+            Answer answer = server.get("/console/" + name);
+            assertEquals(WebFile.text("console/" + name), answer.body());
+            assertTrue(answer.header("Content-Type").startsWith("text/javascript"), answer::toString);
+        }
+        for (String name : List.of(
+                "client",
+                "client/",
+                "client/node.js",
+                "client/types.ts",
+                "client//index.js",
+                "../docs/docs.js",
+                "%2e%2e/docs/docs.js",
+                "..%2fopenapi.json",
+                "..%5cdocs%5cdocs.js",
+                "../WebFile.class")) {
+            Answer answer = server.get("/console/" + name);
+            assertTrue(answer.status() == 404 || answer.status() == 400, () -> name + ": " + answer);
+        }
+        assertEquals(404, server.get("/docs/bytes.js").status());
     }
 }

@@ -351,14 +351,19 @@ class OpenApiAnswersTest {
         ask("metrics").header("Accept: application/json").expect(200);
         ask("clusterHealth").expect(200);
         ask("start").expect(200);
-        ask("start").header("Accept: text/html").expect(303);
-        for (String id : List.of("openapi", "docs", "ledgerPage", "checkPage", "docsFile")) {
+        String page = ask("start").header("Accept: text/html").expect(200).header("ETag");
+        ask("start")
+                .header("Accept: text/html")
+                .header("If-None-Match: " + page)
+                .expect(304);
+        for (String id : List.of("openapi", "docs", "ledgerPage", "checkPage", "docsFile", "consoleFile")) {
             Answer answer = ask(id).expect(200);
             ask(id).with("If-None-Match", answer.header("ETag")).expect(304);
         }
         ask("docsFile").with("file", "docs.js").expect(200);
         ask("docsFile").with("file", "icon.svg").expect(200);
         ask("docsFile").with("file", "none").expect(404);
+        ask("consoleFile").with("file", "none").expect(404);
     }
 
     /**

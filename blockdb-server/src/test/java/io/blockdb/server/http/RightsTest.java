@@ -78,6 +78,7 @@ class RightsTest {
                             "GET /openapi.json",
                             "GET /docs",
                             "GET /docs/{file}",
+                            "GET /console/<file>",
                             "GET /ledger",
                             "GET /check"),
                     rows(ALL, "GET /health", "GET /health/live", "GET /health/ready", "GET /membership"),
@@ -219,6 +220,7 @@ class RightsTest {
                                 route.endsWith("/receipt") || !route.contains("{tx_id}") ? committed : begin(token))
                         .replace("{table}", "t")
                         .replace("<key>", "k")
+                        .replace("<file>", "client/index.js")
                         .replace("<index>", "000.p/1")
                         .replace("{height}", "1")
                         .replaceAll("\\{[a-z_]+}", SOMEBODY);

@@ -17,14 +17,14 @@ final class CheckPage {
     /** In an order in which each script uses only those before it. */
     private static final List<String> SCRIPTS = List.of(
             "docs/element.js",
-            "docs/refused.js",
-            "docs/bytes.js",
-            "docs/json.js",
-            "docs/tree.js",
-            "docs/checkpoint.js",
-            "docs/receipt.js",
-            "docs/bundle.js",
-            "docs/saved.js",
+            "console/client/verifier/refused.js",
+            "console/client/verifier/bytes.js",
+            "console/client/verifier/json.js",
+            "console/client/verifier/tree.js",
+            "console/client/verifier/checkpoint.js",
+            "console/client/verifier/receipt.js",
+            "console/client/verifier/bundle.js",
+            "console/client/verifier/saved.js",
             "docs/proof.js",
             "docs/check.js");
 

@@ -1,11 +1,11 @@
 // The page that checks a receipt.
 
-import { checkBundle, isBundle } from "./bundle.js";
-import { parseSigners } from "./checkpoint.js";
+import { checkBundle, isBundle } from "../console/client/verifier/bundle.js";
+import { parseSigners } from "../console/client/verifier/checkpoint.js";
+import { checkReceipt } from "../console/client/verifier/receipt.js";
+import { Unreadable } from "../console/client/verifier/refused.js";
+import { keysIn, savedJson, savedText } from "../console/client/verifier/saved.js";
 import { proofOf, refusalOf, transactionOf } from "./proof.js";
-import { checkReceipt } from "./receipt.js";
-import { Unreadable } from "./refused.js";
-import { keysIn, savedJson, savedText } from "./saved.js";
 
 const part = (id) => document.getElementById(id);
 const result = part("result");

@@ -1,12 +1,12 @@
 // The page that shows the ledger. The part of the address after # says what: nothing for the newest blocks, a block, or a key.
 // With shards it also names the ledger, because heights and sequences belong to one ledger.
 
-import { equal } from "./bytes.js";
-import { parseSigners } from "./checkpoint.js";
+import { equal } from "../console/client/verifier/bytes.js";
+import { parseSigners } from "../console/client/verifier/checkpoint.js";
+import { checkReceipt } from "../console/client/verifier/receipt.js";
+import { must } from "../console/client/verifier/refused.js";
 import { element } from "./element.js";
 import { contents, facts, moment, proofOf, refusalOf, save, textOf } from "./proof.js";
-import { checkReceipt } from "./receipt.js";
-import { must } from "./refused.js";
 import { segment } from "./request.js";
 import { Session } from "./session.js";
 

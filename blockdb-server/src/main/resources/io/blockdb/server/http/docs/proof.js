@@ -1,8 +1,8 @@
 // Shows what a receipt proves.
 
-import { hex } from "./bytes.js";
+import { hex } from "../console/client/verifier/bytes.js";
+import { Refused, Unreadable } from "../console/client/verifier/refused.js";
 import { element } from "./element.js";
-import { Refused, Unreadable } from "./refused.js";
 
 /** A longer value is shown in part. It can be saved as a whole. */
 const SHOWN_BYTES_MAX = 10_000;

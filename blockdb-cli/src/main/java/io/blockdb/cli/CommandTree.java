@@ -7,6 +7,7 @@ import io.blockdb.cli.cluster.ClusterCommand;
 import io.blockdb.cli.data.BatchCommand;
 import io.blockdb.cli.data.ExportCommand;
 import io.blockdb.cli.data.ImportCommand;
+import io.blockdb.cli.demo.DemoCommand;
 import io.blockdb.cli.doctor.BenchCommand;
 import io.blockdb.cli.doctor.DoctorCommand;
 import io.blockdb.cli.doctor.StatsCommand;
@@ -83,7 +84,7 @@ public final class CommandTree {
                         "erase",
                         "hold"));
         GROUPS.put("Maintenance", List.of("stats", "auth", "cluster", "backup", "restore", "doctor", "bench"));
-        GROUPS.put("Other", List.of("interactive", "completion", "help"));
+        GROUPS.put("Other", List.of("demo", "interactive", "completion", "help"));
     }
 
     private CommandTree() {}
@@ -207,6 +208,8 @@ public final class CommandTree {
                 return new DoctorCommand();
             case "bench":
                 return new BenchCommand();
+            case "demo":
+                return new DemoCommand();
             case "interactive":
                 return new InteractiveCommand();
             case "completion":

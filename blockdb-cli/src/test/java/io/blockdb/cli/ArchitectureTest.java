@@ -32,7 +32,7 @@ class ArchitectureTest {
             List.of(".remote"),
             List.of(".frame"),
             List.of(".input", ".proofs"),
-            List.of(".entries", ".tables", ".data", ".auth", ".backups", ".cluster", ".doctor"),
+            List.of(".entries", ".tables", ".data", ".auth", ".backups", ".cluster", ".demo", ".doctor"),
             List.of(""));
 
     @Test

@@ -1,11 +1,14 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.DemoServers;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.ShardLayout;
 import java.io.IOException;
-import java.util.concurrent.TimeUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -23,7 +26,15 @@ import picocli.CommandLine.Option;
             "  blockdb-cli cluster demo --port 9100 --shards 4"
         })
 final class ClusterDemoCommand extends BaseCommand {
-    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int MEMBERS = 3;
+    private static final int RAFT_PORT_DISTANCE = 1000;
+    private static final int HEAP_MB = 256;
+
+    /** Each replica needs direct memory, whose limit is that of the heap. */
+    private static final int SHARD_MB = 32;
+
+    /** The highest first port that leaves room for all others. */
+    private static final int PORT_MAX = 65_535 - RAFT_PORT_DISTANCE - MEMBERS + 1;
 
     @Option(
             names = "--port",
@@ -42,49 +53,60 @@ final class ClusterDemoCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        if (port < 1 || port > DemoCluster.PORT_MAX) {
-            throw new UsageException("--port must be 1 to " + DemoCluster.PORT_MAX + ", is " + port);
+        if (port < 1 || port > PORT_MAX) {
+            throw new UsageException("--port must be 1 to " + PORT_MAX + ", is " + port);
         }
         if (shards < 1 || shards > ShardLayout.SHARDS_MAX) {
             throw new UsageException("--shards must be 1 to " + ShardLayout.SHARDS_MAX + ", is " + shards);
         }
-        try (DemoCluster cluster = new DemoCluster(port, shards)) {
-            Thread atExit = new Thread(cluster::close, "blockdb-demo-end");
-            Runtime.getRuntime().addShutdownHook(atExit);
-            try {
-                out().line("Starting three members in " + cluster.directory());
-                out().flush();
-                cluster.start();
-                while (!cluster.isServing()) {
-                    session().cancellation().pause(LOOK_NANOS);
-                }
-                explain(cluster);
-                while (cluster.isRunning()) {
-                    session().cancellation().pause(LOOK_NANOS);
-                }
-            } finally {
-                forget(atExit);
+        for (int i = 0; i < MEMBERS; i++) {
+            DemoServers.checkFree(port + i);
+            DemoServers.checkFree(port + i + RAFT_PORT_DISTANCE);
+        }
+        try (DemoServers servers = new DemoServers(session().cancellation())) {
+            out().line("Starting three members in " + servers.directory());
+            out().flush();
+            List<DemoServers.Server> members = start(servers);
+            List<String> urls = new ArrayList<>();
+            out().line("");
+            for (DemoServers.Server member : members) {
+                String url = servers.awaitUrl(member);
+                urls.add(url);
+                out().line("  %s  %s  process %d"
+                        .formatted(member.name(), url, member.process().pid()));
             }
+            explain(urls.get(0), urls.get(1));
+            servers.awaitEnd();
         }
         out().line("All members have ended");
         return ExitCode.DONE;
     }
 
-    private static void forget(Thread atExit) {
-        try {
-            Runtime.getRuntime().removeShutdownHook(atExit);
-        } catch (IllegalStateException exiting) {
-            return; // The hook is running.
+    private List<DemoServers.Server> start(DemoServers servers) throws IOException {
+        List<String> peers = new ArrayList<>();
+        for (int i = 0; i < MEMBERS; i++) {
+            peers.add(id(i) + ":" + DemoServers.HOST + ":" + (port + i));
         }
+        List<DemoServers.Server> members = new ArrayList<>();
+        for (int i = 0; i < MEMBERS; i++) {
+            members.add(servers.start(
+                    id(i),
+                    HEAP_MB + SHARD_MB * (shards - 1),
+                    Map.of(),
+                    "--port=" + (port + i),
+                    "--data-dir=" + servers.directory().resolve(id(i)),
+                    "--cluster-id=" + id(i),
+                    "--shards=" + shards,
+                    "--peers=" + String.join(",", peers)));
+        }
+        return members;
     }
 
-    private void explain(DemoCluster cluster) throws IOException {
-        out().line("");
-        for (DemoCluster.Member member : cluster.members()) {
-            out().line("  %s  %s  process %d".formatted(member.id(), member.url(), member.pid()));
-        }
-        String first = cluster.members().get(0).url();
-        String second = cluster.members().get(1).url();
+    private static String id(int index) {
+        return "node" + (index + 1);
+    }
+
+    private void explain(String first, String second) throws IOException {
         out().line("");
         out().line("In another terminal, write to one member and read from another:");
         out().line("  blockdb-cli --url " + first + " put greeting \"hello, cluster\"");

@@ -109,8 +109,14 @@ public final class ServerSettings {
      */
     public RemoteDatabase connect(String address, Session session) throws IOException {
         Streams streams = session.streams();
-        String seconds = Setting.of(streams, "timeout", timeout, "").value();
         Path tokens = path(streams, "token-file", tokenFile);
+        return connect(address, session, Credentials.token(tokens, streams.variable(TOKEN_VARIABLE)));
+    }
+
+    /** The same with another token than the user's. */
+    public RemoteDatabase connect(String address, Session session, @Nullable String token) throws IOException {
+        Streams streams = session.streams();
+        String seconds = Setting.of(streams, "timeout", timeout, "").value();
         int millis = seconds.isEmpty() ? 0 : milliseconds(seconds);
         List<URI> servers = UrlTransport.parse(address);
         SSLSocketFactory sockets = Credentials.sockets(
@@ -118,7 +124,7 @@ public final class ServerSettings {
                 path(streams, "tls-ca", authority),
                 path(streams, "tls-cert", certificate),
                 path(streams, "tls-key", key));
-        Credentials credentials = new Credentials(Credentials.token(tokens, streams.variable(TOKEN_VARIABLE)), sockets);
+        Credentials credentials = new Credentials(token, sockets);
         return new RemoteDatabase(new UrlTransport(
                 servers, credentials, millis, "blockdb-cli/" + Version.number(), session.cancellation()::pause));
     }

@@ -1,0 +1,170 @@
+package io.blockdb.cli.demo;
+
+import io.blockdb.access.Grant;
+import io.blockdb.access.Principal;
+import io.blockdb.access.Role;
+import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.OneShotSource;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.DemoServers;
+import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.OutputFormat;
+import io.blockdb.cli.output.Rows;
+import io.blockdb.cli.output.UsageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code demo}: starts a server with invented records, or writes them to a server that runs. */
+@Command(
+        name = "demo",
+        description = "Run a server with an invented company's books, until Ctrl-C.",
+        footer = {
+            "",
+            "The server listens on 127.0.0.1 only. Its data is deleted at the end, unless -d names a new",
+            "directory for it. With --url no server is started: the tables customers, invoices and payments and",
+            "four principals are added to that server, and stay in its ledger for ever. BLOCKDB_URL and",
+            "BLOCKDB_DATA_DIR are ignored.",
+            "",
+            "Examples:",
+            "  blockdb-cli demo",
+            "  blockdb-cli demo --port 9000 -d ./demo_data",
+            "  blockdb-cli demo --url http://127.0.0.1:8081 --token-file admin.token"
+        })
+public final class DemoCommand extends BaseCommand {
+    private static final int USUAL_PORT = 8080;
+    private static final int HEAP_MB = 256;
+    private static final String ADMIN = "admin";
+    private static final List<Column> COLUMNS = List.of(Column.text("url", ""), Column.text("password", ""));
+
+    @Option(
+            names = "--port",
+            paramLabel = "PORT",
+            description = "The server's port; 0 chooses a free one. Default: 8080 if it is free.")
+    private @Nullable Integer port;
+
+    @Override
+    protected List<OutputFormat> formats() {
+        return SENTENCE;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        OutputFormat format = format();
+        if (session().shared() != null) {
+            throw new UsageException("the demo has a database of its own: leave the session to run it");
+        }
+        // Only options count. A variable may name a database that is in real use.
+        String url = root().serverSettings().url();
+        if (url == null) {
+            serve(format, spec().findOption("--data-dir").getValue());
+        } else if (port != null) {
+            throw new UsageException("--url starts no server: leave out --port");
+        } else {
+            var server = RemoteSource.required(root(), "demo");
+            boolean logins =
+                    Boolean.TRUE.equals(server.tell("/api/v1/auth/whoami").get("auth_enabled"));
+            explain(format, server.address(), fill(server, url, logins), List.of());
+        }
+        return ExitCode.DONE;
+    }
+
+    private void serve(OutputFormat format, @Nullable Path given) throws IOException {
+        int chosen = port();
+        if (given != null && Files.exists(given) && !isEmptyDirectory(given)) {
+            throw new UsageException(given + " is not an empty directory: name a new one for the demo");
+        }
+        try (DemoServers servers = new DemoServers(session().cancellation())) {
+            Path data = given == null ? servers.directory().resolve("data") : given.toAbsolutePath();
+            Principal[] admin = new Principal[1];
+            String token = new OneShotSource(data, root().options(), messages()).writing(db -> {
+                admin[0] = db.accounts().add(ADMIN, List.of(Grant.of(Role.ADMIN)));
+                return Staff.token(db, admin[0]);
+            });
+            String url = servers.awaitUrl(servers.start(
+                    "server",
+                    HEAP_MB,
+                    Map.of("BLOCKDB_AUTH_ENABLED", "true"),
+                    "--port=" + chosen,
+                    "--data-dir=" + data));
+            Database server = connect(url, token);
+            String password = fill(server, url, true);
+            server.accounts().setPassword(admin[0].id(), password.toCharArray());
+            String end = given == null
+                    ? "Ctrl-C stops the server and deletes its data."
+                    : "Ctrl-C stops the server. To start it again: BLOCKDB_AUTH_ENABLED=true blockdb-server --data-dir "
+                            + given;
+            explain(
+                    format,
+                    url,
+                    password,
+                    List.of("The user " + ADMIN + " has it too, and may do everything.", "", end));
+            servers.awaitEnd();
+        }
+    }
+
+    private int port() throws IOException {
+        if (port == null) {
+            return DemoServers.isFree(USUAL_PORT) ? USUAL_PORT : 0;
+        }
+        if (port < 0 || port > 65_535) {
+            throw new UsageException("--port must be 0 to 65535, is " + port);
+        }
+        DemoServers.checkFree(port);
+        return port;
+    }
+
+    private static boolean isEmptyDirectory(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            return false;
+        }
+        try (Stream<Path> files = Files.list(path)) {
+            return files.findAny().isEmpty();
+        }
+    }
+
+    private Database connect(String url, String token) throws IOException {
+        return root().serverSettings().connect(url, session(), token);
+    }
+
+    /** Writes the books, and returns the staff's password; empty if the server has no logins. */
+    private String fill(Database admin, String url, boolean logins) throws IOException {
+        Books.checkAbsent(admin);
+        Staff staff = logins ? Staff.hire(admin, token -> connect(url, token)) : Staff.nameless(admin);
+        new Books(staff).write();
+        return staff.password();
+    }
+
+    private void explain(OutputFormat format, String url, String password, List<String> more) throws IOException {
+        if (format == OutputFormat.JSON) {
+            try (Rows rows = Rows.object(out(), COLUMNS, false)) {
+                rows.add(url, password.isEmpty() ? null : password);
+            }
+        } else {
+            out().line("The books of an invented company are ready. Open this address in a browser:");
+            out().line("");
+            out().line("  " + url);
+            if (!password.isEmpty()) {
+                out().line("  user      " + Staff.AUDITOR);
+                out().line("  password  " + password);
+            }
+            out().line("");
+            out().line("Somebody has changed one of the payments of acme in March 2026. Find out who.");
+            if (!password.isEmpty()) {
+                out().line("The bookkeeper " + Staff.BOOKKEEPER + " has the same password, and may write.");
+            }
+            for (String line : more) {
+                out().line(line);
+            }
+        }
+        out().flush();
+    }
+}

@@ -202,14 +202,15 @@ export class BlockDb {
 
   /**
    * The proved entry of a key with this sequence, or its newest one. It may be a deletion, or have expired. Needs keys.
-   * `witnesses` is the text of a policy, whose witnesses must have cosigned the receipt.
+   * `witnesses` is the text of a policy, whose witnesses must have cosigned the receipt. Each shard has system tables of its
+   * own, and `ledgerId` chooses among them; default: shard 0.
    *
    * @param {Bytes} key
-   * @param {{ table?: string; sequence?: number; witnesses?: string } & CallOptions} [options]
+   * @param {{ table?: string; sequence?: number; witnesses?: string; ledgerId?: string } & CallOptions} [options]
    * @returns {Promise<Entry | undefined>}
    */
   async receipt(key, options = {}) {
-    const { table = "default", sequence, witnesses = "", signal } = options;
+    const { table = "default", sequence, witnesses = "", ledgerId, signal } = options;
     // A policy that is undefined by mistake must not switch the demand off.
     const policy =
       "witnesses" in options
@@ -217,7 +218,7 @@ export class BlockDb {
             throw new TypeError(`the option witnesses is wrong: ${messageOf(error)}`);
           })
         : undefined;
-    return this.#reads.trust().entry(table, toKey(key), sequence, signal, policy);
+    return this.#reads.trust().entry(table, toKey(key), sequence, signal, { witnesses: policy, ledgerId });
   }
 
   /**

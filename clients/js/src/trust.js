@@ -234,18 +234,23 @@ export class Trust {
    * @param {Uint8Array} key
    * @param {number} [sequence]
    * @param {AbortSignal} [signal]
-   * @param {Policy} [witnesses]
+   * @param {{ witnesses?: Policy, ledgerId?: string }} [options] `ledgerId` says whose system table is meant
    * @returns {Promise<Entry | undefined>}
    */
-  async entry(table, key, sequence, signal, witnesses) {
+  async entry(table, key, sequence, signal, { witnesses, ledgerId } = {}) {
     const { ids, signers } = await this.#ledgers(signal);
-    const ledger = ids[table.startsWith("_") ? 0 : await shardOf(table, key, ids.length)];
+    const system = table.startsWith("_");
+    const ledger = system ? (ledgerId ?? ids[0]) : ids[await shardOf(table, key, ids.length)];
+    if (!ids.includes(ledger)) {
+      throw new UnprovedError(`ledger ${ledger} is none of the database's, which are ${ids}`);
+    }
+    const named = system ? this.#named(ledger) : undefined;
     /** @param {boolean} cosigned */
     const prove = async (cosigned) => {
       // Witnesses cosign only from time to time, so their checkpoint may be older than the remembered one.
       const before = witnesses ? undefined : await this.#remembered(ledger);
       const call = {
-        ...keyRoute("receipt", table, key, { sequence, cosigned, witnessed: Boolean(witnesses) }),
+        ...keyRoute("receipt", table, key, { sequence, ledger: named, cosigned, witnessed: Boolean(witnesses) }),
         signal,
       };
       const served = await this.#fetch(call).catch(absentIf("NotFound"));

@@ -1,0 +1,16 @@
+// Writes CSV that a spreadsheet opens as text and numbers, and never as formulas.
+
+/** A spreadsheet that expects semicolons or tabs begins a new cell behind these, whatever the quotes say. */
+const FORMULA = /(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g;
+
+/** @param {string} text */
+function cell(text) {
+  return /^-?\d+(\.\d+)?$/.test(text) ? text : `"${text.replace(FORMULA, "$1'").replaceAll('"', '""')}"`;
+}
+
+/**
+ * The lines of a file. Its first character tells spreadsheets that it is UTF-8.
+ *
+ * @param {string[][]} rows
+ */
+export const csvOf = (rows) => ["\ufeff", ...rows.map((row) => row.map(cell).join(",") + "\r\n")];

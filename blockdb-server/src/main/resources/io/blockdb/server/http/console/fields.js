@@ -1,0 +1,153 @@
+// Takes JSON values apart into fields. Numbers keep all their digits.
+
+import { parseJson } from "./client/codec.js";
+import { textOf, textOrHex } from "./text.js";
+
+/**
+ * @typedef {object} Leaf
+ * @property {string} field its name in a condition, such as `lines.price`; empty for a value that has no fields
+ * @property {string} place the same with its places in arrays, such as `lines[2].price`
+ * @property {"text" | "number" | "boolean" | "empty" | "raw"} type
+ * @property {string} text
+ * @typedef {"text" | "number" | "date" | "boolean"} Kind what a column has
+ * @typedef {{field: string, kind: Kind}} Column
+ */
+
+const DATE = /^\d{4}-\d\d-\d\d(?:[Tt ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?([Zz]|[+-]\d\d:\d\d)?)?$/;
+
+/** A text that a CSV import has made of an amount. With a leading zero it is rather a code. */
+const AMOUNT = /^-?(0|[1-9]\d*)(\.\d+)?$/;
+
+class Digits {
+  /** @param {string} text */
+  constructor(text) {
+    this.text = text;
+  }
+}
+
+/** @param {string} name */
+const written = (name) => (/^[\p{L}\p{Nd}_$@/-]+$/u.test(name) ? name : `"${name.replaceAll('"', '""')}"`);
+
+/**
+ * The name of a field without the quotes that conditions need.
+ *
+ * @param {string} field
+ */
+export const labelOf = (field) =>
+  field === "" ? "Value" : field.replace(/"((?:[^"]|"")+)"/g, (_, name) => name.replaceAll('""', '"'));
+
+/**
+ * @param {unknown} json
+ * @param {string} field
+ * @param {string} place
+ * @returns {Leaf[]}
+ */
+function leavesAt(json, field, place) {
+  if (json instanceof Digits) {
+    return [{ field, place, type: "number", text: json.text }];
+  }
+  if (typeof json === "string" || typeof json === "boolean") {
+    return [{ field, place, type: typeof json === "string" ? "text" : "boolean", text: String(json) }];
+  }
+  const below = (/** @type {string} */ path, /** @type {string} */ name) => (path && path + ".") + written(name);
+  const leaves = Array.isArray(json)
+    ? json.flatMap((element, i) => leavesAt(element, field, `${place}[${i + 1}]`))
+    : Object.entries(json ?? {}).flatMap(([name, part]) => leavesAt(part, below(field, name), below(place, name)));
+  return leaves.length > 0 ? leaves : [{ field, place, type: "empty", text: JSON.stringify(json) }];
+}
+
+/** @type {WeakMap<Uint8Array, Leaf[]>} */
+const parsed = new WeakMap();
+
+/**
+ * The fields of a value. One that is no JSON object or array, or that has a name twice, is a single raw leaf.
+ *
+ * @param {Uint8Array | null | undefined} value
+ * @returns {Leaf[]}
+ */
+export function leavesOf(value) {
+  if (!value) {
+    return [];
+  }
+  let leaves = parsed.get(value);
+  if (!leaves) {
+    const text = textOf(value) ?? "";
+    try {
+      leaves = /^\s*[{[]/.test(text)
+        ? leavesAt(
+            parseJson(text, (digits) => new Digits(digits)),
+            "",
+            "",
+          )
+        : undefined;
+    } catch {
+      // It only begins like JSON.
+    }
+    leaves ??= [{ field: "", place: "", type: "raw", text: textOrHex(value) }];
+    parsed.set(value, leaves);
+  }
+  return leaves;
+}
+
+/**
+ * @param {Uint8Array | null | undefined} value
+ * @param {string} field
+ */
+export const leavesIn = (value, field) => leavesOf(value).filter((leaf) => leaf.field === field);
+
+/**
+ * The milliseconds of a date or a time; NaN for other texts. Without a zone it is in UTC.
+ *
+ * @param {string} text
+ */
+export function instantOf(text) {
+  const parts = DATE.exec(text);
+  return parts ? Date.parse(text.replace(" ", "T") + (text.length > 10 && !parts[1] ? "Z" : "")) : Number.NaN;
+}
+
+/**
+ * @param {Leaf} leaf
+ * @returns {Kind}
+ */
+function kindOf({ type, text }) {
+  if (type === "number" || (type === "text" && AMOUNT.test(text))) {
+    return "number";
+  }
+  return type === "boolean" ? type : type === "text" && !Number.isNaN(instantOf(text)) ? "date" : "text";
+}
+
+/**
+ * The fields that some records have, in the order in which they appear. Each has the kind of most of its values.
+ *
+ * @param {{value?: Uint8Array | null}[]} records
+ * @returns {Column[]}
+ */
+export function columnsOf(records) {
+  /** @type {Map<string, Map<Kind, number>>} */
+  const found = new Map();
+  for (const leaf of records.flatMap(({ value }) => leavesOf(value))) {
+    const kinds = found.get(leaf.field) ?? new Map([["text", 0]]);
+    if (leaf.type !== "empty") {
+      kinds.set(kindOf(leaf), (kinds.get(kindOf(leaf)) ?? 0) + 1);
+    }
+    found.set(leaf.field, kinds);
+  }
+  return [...found].map(([field, kinds]) => ({
+    field,
+    kind: [...kinds].sort((one, other) => other[1] - one[1])[0][0],
+  }));
+}
+
+/**
+ * The fields that differ between two values.
+ *
+ * @param {Uint8Array} before
+ * @param {Uint8Array} after
+ * @returns {{place: string, old?: Leaf, now?: Leaf}[]}
+ */
+export function differences(before, after) {
+  const [olds, nows] = [before, after].map((value) => new Map(leavesOf(value).map((leaf) => [leaf.place, leaf])));
+  return [...new Set([...nows.keys(), ...olds.keys()])]
+    .map((place) => ({ place, old: olds.get(place), now: nows.get(place) }))
+    .filter(({ old, now }) => old?.text !== now?.text || old?.type !== now?.type);
+}

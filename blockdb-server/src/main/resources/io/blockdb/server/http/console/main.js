@@ -1,0 +1,283 @@
+// The frame around all pages. The part of the address after # says what to show, such as #/table?table=payments.
+
+import { RefusedError } from "./client/index.js";
+import { keyed } from "./lit/directives/keyed.js";
+import { html, nothing, render } from "./lit/lit-html.js";
+import { loginView } from "./login.js";
+import { address } from "./page.js";
+import { heading, icon, notice } from "./parts.js";
+import { refusalView } from "./refusal.js";
+import { connect, logOut, whoAmI } from "./server.js";
+import { onLoginElsewhere } from "./session.js";
+import { explained } from "./text.js";
+import { contradiction, isPinned, openTrust } from "./trust.js";
+
+/**
+ * @typedef {import("./server.js").User} User
+ * @typedef {object} Route
+ * @property {() => Promise<{open: import("./page.js").Open}>} load
+ * @property {string} section the name in the menu, which leads to the first route with it
+ * @property {(user: User) => boolean} [allowed] default: everybody
+ */
+
+/** @type {[string, Route][]} */
+const ROUTES = [
+  ["", { section: "Overview", load: () => import("./overview.js") }],
+  ["tables", { section: "Browse", load: () => import("./tables.js"), allowed: (user) => user.sees() }],
+  ["table", { section: "Browse", load: () => import("./table.js"), allowed: (user) => user.sees() }],
+  ["record", { section: "Browse", load: () => import("./record.js"), allowed: (user) => user.sees() }],
+  ["transaction", { section: "Browse", load: () => import("./transaction.js"), allowed: (user) => user.sees() }],
+  ["ledger", { section: "Ledger", load: () => import("./ledger.js"), allowed: (user) => user.audits }],
+  ["trust", { section: "Trust", load: () => import("./pinning.js") }],
+];
+
+/** @param {string} path */
+const routeOf = (path) => ROUTES.find(([name]) => name === path)?.[1];
+
+/** What the window shows. */
+const shown = {
+  visit: new AbortController(),
+  path: "",
+  loading: true,
+  /** @type {User | undefined} */
+  user: undefined,
+  /** Fields keep what was typed until this changes. */
+  identity: "",
+  /** @type {() => unknown} */
+  view: () => nothing,
+  /** @type {{title: string, content: unknown} | undefined} */
+  dialog: undefined,
+  /** Why the last action has failed. */
+  failure: "",
+};
+
+/** @param {string} selector */
+const focus = (selector) => /** @type {HTMLElement | null} */ (document.querySelector(selector))?.focus();
+
+/** @param {User} user */
+function menu(user) {
+  const current = routeOf(shown.path)?.section;
+  const firsts = ROUTES.filter(([, route], i, all) => all[i - 1]?.[1].section !== route.section);
+  return html`<nav class="menu" aria-label="Pages">
+    ${firsts
+      .filter(([, { allowed }]) => allowed?.(user) ?? true)
+      .map(
+        ([path, { section }]) =>
+          html`<a href=${address(path)} aria-current=${section === current ? "page" : nothing}>${section}</a>`,
+      )}
+  </nav>`;
+}
+
+/** @param {User} user */
+function account({ who }) {
+  if (!who.authenticated) {
+    return who.auth_enabled ? html`<a class="button" href=${address("login")}>Log in</a>` : nothing;
+  }
+  const leave = async () => {
+    const failure = await logOut().then(() => "", explained);
+    await visit();
+    shown.failure = failure && `The server may still know your session. ${failure}`;
+    draw();
+  };
+  const roles = [...new Set(who.grants.map(({ role }) => role))].join(", ");
+  return html`<span class="who"><bdi>${who.name}</bdi> <span class="soft">${roles || "no role"}</span></span>
+    <button type="button" @click=${leave}>Log out</button>`;
+}
+
+function draw() {
+  const { user, dialog, failure } = shown;
+  const dismiss = () => {
+    shown.failure = "";
+    draw();
+  };
+  render(
+    html`<button type="button" class="skip" @click=${() => focus("h1")}>Skip to the content</button>
+      <header class="bar">
+        <div class="within">
+          <a class="name" href=${address("")}><img src="docs/icon.svg" alt="" width="26" height="26" />BlockDB</a>
+          ${user ? html`${menu(user)}<div class="account">${account(user)}</div>` : nothing}
+        </div>
+        ${shown.loading ? html`<div class="progress"></div>` : nothing}
+      </header>
+      <main class="within" aria-busy=${shown.loading}>
+        ${keyed(shown.identity, shown.view())}
+        ${failure ? html`<div class="toast">${notice("bad", failure)}<button type="button" @click=${dismiss}>Close</button></div>` : nothing}
+      </main>
+      <footer class="within">
+        <a href="check">Check a file</a><a href="docs">HTTP interface</a><span>All times are in UTC.</span>
+      </footer>
+      <dialog aria-labelledby="dialog-title" closedby="any">
+        <div class="title">
+          <h2 id="dialog-title">${dialog?.title}</h2>
+          <button type="button" class="plain" aria-label="Close" @click=${closeDialog}>${icon("cross")}</button>
+        </div>
+        ${dialog?.content}
+      </dialog>`,
+    document.body,
+  );
+}
+
+function closeDialog() {
+  document.querySelector("dialog")?.close();
+}
+
+let drawing = false;
+
+/** Draws once for all changes of a moment. */
+function redraw() {
+  if (!drawing) {
+    drawing = true;
+    setTimeout(() => {
+      drawing = false;
+      draw();
+    });
+  }
+}
+
+/**
+ * @param {User} user
+ * @param {URLSearchParams} params
+ * @param {AbortSignal} signal
+ * @returns {import("./page.js").Page}
+ */
+function pageOf(user, params, signal) {
+  const db = connect();
+  const busy = new Set();
+  /** @type {ReturnType<typeof openTrust> | undefined} */
+  let trust;
+  return {
+    params,
+    signal,
+    db,
+    user,
+    redraw,
+    reload: visit,
+    trust: () => (trust ??= openTrust(db, signal)),
+    isBusy: (name) => busy.has(name),
+    async act(name, work) {
+      if (busy.has(name)) {
+        return;
+      }
+      busy.add(name);
+      shown.failure = "";
+      draw();
+      try {
+        await work();
+      } catch (error) {
+        if (!signal.aborted && isLoggedOut(error)) {
+          await visit();
+        } else if (!signal.aborted) {
+          shown.failure = explained(error);
+        }
+      }
+      busy.delete(name);
+      draw();
+    },
+    dialog(title, content) {
+      shown.dialog = { title, content };
+      draw();
+      document.querySelector("dialog")?.showModal();
+    },
+  };
+}
+
+/** @param {unknown} error */
+const isLoggedOut = (error) => error instanceof RefusedError && error.status === 401;
+
+/**
+ * A page that only says why there is nothing to see, and where to go on.
+ *
+ * @param {string} title
+ * @param {string} text
+ */
+function messageView(title, text) {
+  return () => html`${heading(title)} ${notice("warn", text)}
+    <p class="row">
+      <button type="button" @click=${visit}>Try again</button><a class="button" href=${address("")}>Go to the overview</a>
+    </p>`;
+}
+
+/**
+ * @param {User | undefined} user
+ * @param {string} path
+ * @param {URLSearchParams} params
+ * @param {AbortSignal} signal
+ * @returns {Promise<() => unknown>}
+ */
+async function viewOf(user, path, params, signal) {
+  if (path === "login") {
+    const back = params.get("back") ?? "";
+    const onward = () => location.replace(["docs", "check"].includes(back) ? back : address(""));
+    if (user && (user.who.authenticated || !user.who.auth_enabled)) {
+      return messageView(
+        "No login is needed",
+        user.who.name ? "You are logged in." : "This server asks nobody to log in.",
+      );
+    }
+    return loginView(redraw, onward);
+  }
+  if (!user) {
+    return loginView(redraw, visit);
+  }
+  const route = routeOf(path);
+  if (!route) {
+    return messageView("There is no such page", "Check that the address is complete.");
+  }
+  if (route.allowed?.(user) === false) {
+    return user.who.authenticated
+      ? messageView(
+          "Your role does not include this page",
+          "The administrator of this database can give you another role.",
+        )
+      : loginView(redraw, visit);
+  }
+  const page = pageOf(user, params, signal);
+  const refused = path !== "trust" && isPinned() ? await contradiction(page.trust(), signal) : undefined;
+  return refused ? refusalView(refused) : (await route.load()).open(page);
+}
+
+/** Shows what the address says. The previous page stays until this one is loaded. */
+async function visit() {
+  shown.visit.abort();
+  shown.visit = new AbortController();
+  const { signal } = shown.visit;
+  const [, path = "", query] = /^#\/?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
+  const params = new URLSearchParams(query);
+  Object.assign(shown, { loading: true, failure: "" });
+  closeDialog();
+  draw();
+  let { user } = shown;
+  let view;
+  try {
+    user = await whoAmI(signal);
+    view = await viewOf(user, path, params, signal);
+  } catch (error) {
+    view = isLoggedOut(error) ? loginView(redraw, visit) : messageView("This page cannot be shown", explained(error));
+  }
+  if (signal.aborted) {
+    return;
+  }
+  const identity = JSON.stringify([path, user?.who.principal, params.get("table"), params.get("key")]);
+  const moved = identity !== shown.identity && shown.identity !== "";
+  Object.assign(shown, { user, view, path, identity, loading: false });
+  draw();
+  document.title = `${document.querySelector("h1")?.textContent?.trim()} · BlockDB`;
+  if (moved) {
+    scrollTo(0, 0);
+    focus("h1");
+  }
+  focus("[autofocus]");
+}
+
+// The server also answers /ledger with the console. Its addresses name a key, or else blocks.
+if (location.pathname.endsWith("/ledger")) {
+  const params = new URLSearchParams(location.hash.slice(1));
+  history.replaceState(
+    null,
+    "",
+    "./" + address(params.has("key") || params.has("key64") ? "record" : "ledger", params),
+  );
+}
+addEventListener("hashchange", visit);
+onLoginElsewhere(visit);
+visit();

@@ -1,0 +1,153 @@
+// The mark beside a record or a list. It says what this browser has checked, and with whose key.
+
+import { UnprovedError } from "./client/index.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { address } from "./page.js";
+import { download, icon, notice } from "./parts.js";
+import { explained } from "./text.js";
+import { keyIds } from "./trust.js";
+
+/**
+ * @typedef {import("./page.js").Page} Page
+ * @typedef {keyof typeof LOOKS} State
+ * @typedef {object} Verdict
+ * @property {State} state
+ * @property {string} label a few words
+ * @property {string[]} [checked] what the browser has checked
+ * @property {string[]} [open] what it has not checked
+ * @property {string} [problem]
+ * @property {{name: string, text: string}} [proof] a file that anybody can check
+ */
+
+/** From best to worst. Only `proved` is green. */
+const LOOKS = /** @type {const} */ ({
+  proved: ["good", "check"],
+  partly: ["info", "dash"],
+  unchecked: ["info", "dash"],
+  outdated: ["warn", "alert"],
+  checking: ["info", "dots"],
+  failed: ["bad", "cross"],
+});
+
+/** A valid proof says something else than the screen. */
+export class Mismatch extends Error {}
+
+/**
+ * @template {Verdict} V
+ * @param {V[]} verdicts at least one
+ */
+export function worstOf(verdicts) {
+  const order = Object.keys(LOOKS);
+  return verdicts.reduce((worst, one) => (order.indexOf(one.state) > order.indexOf(worst.state) ? one : worst));
+}
+
+/** A check that runs in the background, and redraws the page when it ends. */
+export class Check {
+  /** @type {Verdict} */
+  verdict = { state: "checking", label: "Checking…" };
+  /** @type {import("./trust.js").Trust | undefined} */
+  #trust;
+  #page;
+
+  /**
+   * @param {Page} page
+   * @param {(trust: import("./trust.js").Trust) => Promise<Verdict>} prove
+   */
+  constructor(page, prove) {
+    this.#page = page;
+    /** Never fails. */
+    this.done = page
+      .trust()
+      .then((trust) => {
+        this.#trust = trust;
+        return prove(trust);
+      })
+      .catch(
+        /** @returns {Verdict} */ (error) =>
+          error instanceof UnprovedError || error instanceof Mismatch
+            ? { state: "failed", label: "The proof does not match", problem: explained(error) }
+            : { state: "unchecked", label: "Could not be checked", problem: explained(error) },
+      )
+      .then((verdict) => {
+        this.verdict = verdict;
+        page.redraw();
+        return verdict;
+      });
+  }
+
+  /** The mark with its words. */
+  mark() {
+    const [tone, sign] = LOOKS[this.verdict.state];
+    return html`<button type="button" class="mark ${tone}" data-state=${this.verdict.state} aria-haspopup="dialog" @click=${() => this.#explain()}>
+      <span class="disc">${icon(sign)}</span>${this.#label()}
+    </button>`;
+  }
+
+  /** The mark of one row. */
+  sign() {
+    const [tone, sign] = LOOKS[this.verdict.state];
+    return html`<button type="button" class="mark alone ${tone}" data-state=${this.verdict.state} aria-haspopup="dialog"
+      aria-label=${this.#label()} title=${this.#label()} @click=${() => this.#explain()}><span class="disc">${icon(sign)}</span></button>`;
+  }
+
+  #label() {
+    const { state, label } = this.verdict;
+    const whose = this.#trust?.pinned ? "your pinned key" : "the server’s key";
+    return state === "proved" || state === "partly" ? `${label} · ${whose}` : label;
+  }
+
+  async #explain() {
+    const { state, label, checked = [], open = [], problem, proof } = await this.done;
+    const trust = this.#trust;
+    if (this.#page.signal.aborted) {
+      return;
+    }
+    /** @type {(title: string, points: string[], tone: string, sign: import("./parts.js").Icon) => unknown} */
+    const section = (title, points, tone, sign) =>
+      points.length === 0
+        ? nothing
+        : html`<section class=${tone}><h3>${title}</h3>
+            <ul class="points">${points.map((point) => html`<li>${icon(sign)}<span>${point}</span></li>`)}</ul>
+          </section>`;
+    this.#page.dialog(
+      label,
+      html`${problem ? notice(state === "failed" ? "bad" : "warn", problem) : nothing}
+        ${state === "failed" ? html`<p>Do not rely on what this page shows. Tell the owner of the database.</p>` : nothing}
+        ${section("This browser has checked", checked, "good", "check")} ${section("Not checked", open, "info", "dash")}
+        ${trust && (checked.length > 0 || state === "failed") ? whoseKey(trust) : nothing}
+        ${
+          proof && trust
+            ? html`<p class="row">
+                <button type="button" @click=${() => download(proof.name, [proof.text])}>${icon("save")}Save the receipt</button>
+                <button type="button" @click=${() => download("blockdb.vkey", [trust.keys])}>${icon("save")}Save the key</button>
+              </p>`
+            : nothing
+        }`,
+    );
+  }
+}
+
+/** @param {import("./trust.js").Trust} trust */
+function whoseKey({ keys, pinned }) {
+  return html`<section>
+    <h3>With whose key</h3>
+    <p>
+      ${
+        pinned
+          ? html`With the key that you have <a href=${address("trust")}>pinned</a>: <code>${keyIds(keys)}</code>.`
+          : html`With the key that this server has given: <code>${keyIds(keys)}</code>. A dishonest server could give another one.
+              <a href=${address("trust")}>Pin the owner’s key</a> to rule that out.`
+      }
+    </p>
+  </section>`;
+}
+
+/**
+ * The mark of something that no proof covers.
+ *
+ * @param {Page} page
+ * @param {string} why
+ */
+export function serversWord(page, why) {
+  return new Check(page, async () => ({ state: "unchecked", label: "The server’s word", open: [why] }));
+}

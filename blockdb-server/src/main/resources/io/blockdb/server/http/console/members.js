@@ -1,0 +1,82 @@
+// The members and shards of a cluster, and what is wrong with them.
+
+import { html, nothing } from "./lit/lit-html.js";
+import { grid, notice, stored } from "./parts.js";
+import { healthReport } from "./server.js";
+import { counted, digits, sentence, visible } from "./text.js";
+
+/**
+ * @typedef {{id: string, state: string, problem?: string | null}} Replica
+ * @typedef {{id: string, address: string, state: string, lag_blocks?: number | null}} Member
+ * @typedef {{nodes: Member[], shards?: {shard: number, leader: string | null, height: number, replicas: Replica[]}[]}} Status
+ * @typedef {{status: string, cause?: string, losses_survived?: number, problems?: {shard?: number | null, member?: string | null, reason: string}[]}} Health
+ */
+
+/** @type {Record<string, string>} */
+const STATES = {
+  Leader: "Leads",
+  Follower: "Follows",
+  Candidate: "Looks for a leader",
+  Unavailable: "Does not serve",
+  Unreachable: "Does not answer",
+};
+
+/** @param {Replica} replica */
+const serves = ({ state, problem }) => (state === "Leader" || state === "Follower") && !problem;
+
+/** @type {(good: boolean, text: string) => unknown} */
+const light = (good, text) => html`<span class="light ${good ? "good" : "warn"}">${text}</span>`;
+
+/**
+ * Returns the view of the cluster; an empty one for a single server.
+ *
+ * @param {import("./page.js").Page} page
+ */
+export async function membersView({ db, signal }) {
+  /** @type {Status} */
+  const { nodes, shards = [] } = await db.request("/cluster/status", { signal });
+  /** @type {Health} */
+  const health = await healthReport("cluster/health", signal);
+  if (nodes.length <= 1 && shards.length <= 1 && health.status === "healthy") {
+    return () => nothing;
+  }
+  const { cause, losses_survived: spare = 0, problems = [] } = health;
+  const wrong = problems.map(({ shard, member, reason }) => {
+    const where = [
+      shards.length > 1 && typeof shard === "number" && `shard ${shard}`,
+      member && `member ${member}`,
+    ].filter(Boolean);
+    return visible(sentence((where.length > 0 ? where.join(", ") + ": " : "") + reason));
+  });
+  const margin =
+    spare > 0
+      ? `It keeps working if ${counted(spare, "member fails", "members fail")}.`
+      : "It stops if one more member fails.";
+  const members = nodes.map(
+    (node) => html`<tr>
+      <th scope="row">${stored(node.id)}</th>
+      <td>${light(serves(node), (STATES[node.state] ?? node.state) + (node.lag_blocks ? `, ${counted(node.lag_blocks, "block")} behind` : ""))}</td>
+      <td class="soft">${stored(node.address)}</td>
+    </tr>`,
+  );
+  const parts = shards.map(
+    ({ shard, leader, height, replicas }) => html`<tr>
+      <th scope="row">${shard}</th>
+      <td>${leader ? stored(leader) : light(false, "None")}</td>
+      <td>${light(replicas.every(serves), `${replicas.filter(serves).length} of ${replicas.length} in order`)}</td>
+      <td class="number">${digits(height + 1)}</td>
+    </tr>`,
+  );
+  return () => html`<section class="card" aria-labelledby="cluster">
+    <div>
+      <h2 id="cluster">Cluster</h2>
+      <p class="soft">
+        ${counted(nodes.length, "member")}${shards.length > 1 ? `, ${counted(shards.length, "shard")}` : ""}.
+        ${health.status === "healthy" ? "Nothing is wrong." : ""} ${health.status === "unhealthy" ? "Some or all records cannot be read or written now." : margin}
+      </p>
+    </div>
+    ${(wrong.length === 0 && cause ? [visible(sentence(cause))] : wrong).map((text) => notice(health.status === "unhealthy" ? "bad" : "warn", text))}
+    ${grid("Table of the members", ["Member", "State", "Address"], members)}
+    ${shards.length > 1 ? grid("Table of the shards", ["Shard", "Leader", "Copies", html`<th scope="col" class="number">Blocks</th>`], parts) : nothing}
+  </section>`;
+}

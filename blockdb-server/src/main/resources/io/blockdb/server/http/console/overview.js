@@ -1,0 +1,171 @@
+// The first page: whether the history is intact, what was written lately, and what is wrong.
+
+import { Chart } from "./chart.js";
+import { Latest } from "./latest.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { Check } from "./marks.js";
+import { membersView } from "./members.js";
+import { address } from "./page.js";
+import { action, heading, icon, notice, stored, time } from "./parts.js";
+import { healthReport } from "./server.js";
+import { counted, explained, sentence, visible } from "./text.js";
+
+/**
+ * @typedef {import("./page.js").Page} Page
+ * @typedef {{anchor: string, shard: number, state: string, accepted_at: number, problem: string}} Anchor
+ * @typedef {{status: string, cause?: string, integrity_verified: boolean, integrity: string, warnings: string[], anchors?: Anchor[],
+ *   clock: {time: number}}} Health
+ * @typedef {{blockchain_valid: boolean, failures?: {reason: string, height: number}[]}} Report
+ */
+
+/** A verification reads the whole ledger. */
+const VERIFY_TIMEOUT = 24 * 3600 * 1000;
+
+/** @param {Health} health */
+const isDamaged = ({ integrity }) => integrity.includes("DAMAGE");
+
+/**
+ * @param {Health} health
+ * @param {import("./marks.js").Verdict} signed
+ * @returns {[string, import("./parts.js").Icon, string, string]} tone, sign, title and text
+ */
+function summaryOf(health, { state, problem }) {
+  if (state === "failed") {
+    return ["bad", "cross", "The server cannot prove its history", String(problem)];
+  }
+  if (isDamaged(health)) {
+    return [
+      "bad",
+      "cross",
+      "The history is damaged",
+      "The last verification has found damage. Tell the administrator.",
+    ];
+  }
+  if (health.anchors?.some((anchor) => anchor.state === "inconsistent")) {
+    return [
+      "bad",
+      "cross",
+      "An anchor knows another history",
+      "The history may have been rewritten. Tell the owner of the database.",
+    ];
+  }
+  if (state !== "proved") {
+    return [
+      "info",
+      "dash",
+      state === "checking" ? "Checking the history…" : "This browser cannot check the history",
+      problem ?? "This takes a moment.",
+    ];
+  }
+  return health.integrity_verified
+    ? [
+        "good",
+        "check",
+        "The history is intact",
+        "This browser has checked its signature, and the server has found no damage in any block.",
+      ]
+    : [
+        "info",
+        "info",
+        "The history is signed, but not verified yet",
+        "This browser has checked its signature. The server has not read all blocks again since it started.",
+      ];
+}
+
+/**
+ * @param {string} title
+ * @param {unknown} figure
+ * @param {unknown} more
+ */
+const tile = (title, figure, more) =>
+  html`<div class="tile"><h3>${title}</h3><p class="figure">${figure}</p><div class="soft">${more}</div></div>`;
+
+/** @param {Anchor[]} anchors */
+function anchoredTile(anchors) {
+  // All of the history is anchored up to the time of the shard that is furthest behind.
+  const shards = [...new Set(anchors.map(({ shard }) => shard))];
+  const at = Math.min(
+    ...shards.map((shard) => Math.max(...anchors.filter((one) => one.shard === shard).map((one) => one.accepted_at))),
+  );
+  const names = [...new Set(anchors.map(({ anchor }) => anchor))].join(", ");
+  return anchors.length === 0
+    ? tile("Last anchored", "Never", "No anchor keeps a checkpoint out of the operator’s reach.")
+    : tile("Last anchored", at > 0 ? time(at) : "Not yet", html`The server sends its checkpoints to ${stored(names)}.`);
+}
+
+/** @type {import("./page.js").Open} */
+export async function open(page) {
+  const { db, user, signal } = page;
+  /** @type {Health} */
+  let health = await healthReport("health", signal);
+  let blocks = "…";
+  const signed = new Check(page, async ({ receipts, pinned }) => {
+    const checkpoints = await receipts.checkpoints({ signal });
+    blocks = counted(
+      checkpoints.reduce((sum, { size }) => sum + size, 0),
+      "block",
+    );
+    const since = pinned ? "the pinned checkpoint" : "what this page has seen since it was opened";
+    const checked = [`The key has signed a history of ${blocks}.`, `That history continues ${since}.`];
+    return {
+      state: "proved",
+      label: "Proved",
+      checked,
+      open: ["The content of the blocks. The marks beside records check that."],
+    };
+  });
+
+  /** @type {string[]} What could not be loaded, and what a verification has found. */
+  const troubles = [];
+  const inBackground = (/** @type {Promise<unknown>} */ work) =>
+    work.catch((error) => troubles.push(explained(error))).then(page.redraw);
+  /** @type {() => unknown} */
+  let members = () => nothing;
+  inBackground(
+    membersView(page).then((view) => {
+      members = view;
+    }),
+  );
+  const chart = new Chart(page, health.clock.time);
+  const charted = inBackground(chart.update());
+  const latest = user.sees() ? new Latest(page, () => charted.then(() => chart.update())) : undefined;
+
+  const verify = async () => {
+    /** @type {Report} */
+    const { failures = [] } = await db.request("/verify", { body: {}, timeout: VERIFY_TIMEOUT, signal });
+    troubles.push(...failures.slice(0, 5).map(({ reason }) => visible(sentence(reason))));
+    health = await healthReport("health", signal);
+  };
+
+  return () => {
+    const [tone, sign, title, text] = summaryOf(health, signed.verdict);
+    const verified = Date.parse(/\d{4}-\S+Z/.exec(health.integrity)?.[0] ?? "") * 1000;
+    const failing = (health.anchors ?? [])
+      .filter(({ problem }) => problem)
+      .map(({ anchor, problem }) => `anchor ${anchor}: ${problem}`);
+    const warnings = [health.cause ?? "", ...health.warnings, ...failing]
+      .filter(Boolean)
+      .map((one) => visible(sentence(one)));
+    const onward = user.sees()
+      ? ["tables", "Browse the records"]
+      : user.writes()
+        ? ["import", "Import a file"]
+        : undefined;
+    return html`${heading("Overview", { actions: onward && html`<a class="button send" href=${address(onward[0])}>${onward[1]}</a>` })}
+      <section class="card state" aria-labelledby="state">
+        <div class="verdict ${tone}" role="status">
+          <span class="disc">${icon(sign)}</span>
+          <div><h2 id="state">${title}</h2><p class="soft">${text}</p></div>
+        </div>
+        <div class="tiles">
+          ${tile("Signed", signed.verdict.problem ? "Unknown" : blocks, signed.mark())}
+          ${tile("Last verified", Number.isNaN(verified) ? "Not since the start" : time(verified), user.audits ? action(page, "Verify now", verify) : "An auditor can start a verification.")}
+          ${anchoredTile(health.anchors ?? [])}
+        </div>
+      </section>
+      ${[...new Set([...warnings, ...troubles])].map((warning) => notice("warn", warning))}
+      ${onward ? nothing : notice("info", "You have no role yet. The administrator of this database can give you one.")}
+      <div class="halves">${chart.view()}${latest?.view()}</div>
+      ${members()}`;
+  };
+}

@@ -1,0 +1,142 @@
+// Small templates that several pages use. A template inserts what it is given as text, never as markup.
+
+import { html, nothing } from "./lit/lit-html.js";
+import { isoOf, shortened, textOrHex, timeOf, visible } from "./text.js";
+
+/** Lines on a grid of 24 by 24. */
+const ICONS = {
+  check: "M5 12.5l4.5 4.5L19 7.5",
+  cross: "M6.5 6.5l11 11M17.5 6.5l-11 11",
+  dash: "M7 12h10",
+  dots: "M6 12h.01M12 12h.01M18 12h.01",
+  alert: "M12 6v7.5M12 18h.01",
+  info: "M12 18v-7M12 6.5h.01",
+  plus: "M12 5.5v13M5.5 12h13",
+  pen: "M5 19l1-4.5L16 4.5 19.5 8l-10 10z",
+  clock: "M12 7.5V12l3 2M12 3.5a8.5 8.5 0 100 17 8.5 8.5 0 000-17z",
+  lock: "M6 11h12v9H6zM8.5 11V8a3.5 3.5 0 017 0v3",
+  save: "M12 4v11M7.5 11l4.5 4.5 4.5-4.5M5 20h14",
+  up: "M12 19V6M7 10.5l5-5 5 5",
+  down: "M12 5v13M7 13.5l5 5 5-5",
+};
+
+/** @typedef {keyof typeof ICONS} Icon */
+
+/** @param {Icon} name */
+export const icon = (name) =>
+  html`<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d=${ICONS[name]} /></svg>`;
+
+/**
+ * Text that somebody has stored. It cannot reorder the text around it.
+ *
+ * @param {string | Uint8Array} text
+ * @param {number} [length] the most characters to show
+ */
+export function stored(text, length = 300) {
+  const shown = typeof text === "string" ? text : textOrHex(text);
+  return html`<bdi class="stored">${visible(shortened(shown, length))}</bdi>`;
+}
+
+/**
+ * @param {number} micros
+ * @param {(micros: number) => string} [form]
+ */
+export const time = (micros, form = timeOf) =>
+  html`<time datetime=${isoOf(micros)} title=${isoOf(micros)}>${form(micros)}</time>`;
+
+/**
+ * The top of a page.
+ *
+ * @param {unknown} title
+ * @param {{above?: [string, string][], below?: unknown, actions?: unknown}} [around] `above` has the names and addresses of the
+ *   pages that lead here
+ */
+export function heading(title, { above = [], below, actions } = {}) {
+  return html`<div class="heading">
+    <div>
+      ${above.length > 0 ? html`<nav class="trail" aria-label="Path">${above.map(([name, to]) => html`<a href=${to}>${stored(name)}</a>`)}</nav>` : nothing}
+      <h1 tabindex="-1">${title}</h1>
+      ${below ? html`<div class="below">${below}</div>` : nothing}
+    </div>
+    ${actions ? html`<div class="row">${actions}</div>` : nothing}
+  </div>`;
+}
+
+/**
+ * @param {"info" | "good" | "warn" | "bad"} kind
+ * @param {unknown} content
+ * @param {Icon} [sign]
+ */
+export function notice(kind, content, sign) {
+  /** @type {Record<typeof kind, Icon>} */
+  const signs = { info: "info", good: "check", warn: "alert", bad: "cross" };
+  return html`<div class="notice ${kind}" role=${kind === "bad" ? "alert" : nothing}>
+    <span class="disc">${icon(sign ?? signs[kind])}</span>
+    <div>${content}</div>
+  </div>`;
+}
+
+/**
+ * Names and what belongs to them. A row without content is left out.
+ *
+ * @param {[unknown, unknown][]} rows
+ */
+export function facts(rows) {
+  const given = rows.filter(([, content]) => content !== undefined);
+  return html`<dl class="facts">${given.map(([name, content]) => html`<div><dt>${name}</dt><dd>${content}</dd></div>`)}</dl>`;
+}
+
+/**
+ * A table that scrolls sideways where it does not fit, also by keyboard.
+ *
+ * @param {string} label
+ * @param {unknown[]} columns a name, or a template of a th
+ * @param {unknown} rows templates of tr
+ */
+export function grid(label, columns, rows) {
+  const head = columns.map((column) => (typeof column === "string" ? html`<th scope="col">${column}</th>` : column));
+  return html`<div class="scroll" role="region" aria-label=${label} tabindex="0">
+    <table><thead><tr>${head}</tr></thead><tbody>${rows}</tbody></table>
+  </div>`;
+}
+
+/**
+ * A button for work that takes a while. It stays enabled meanwhile, so that it keeps the focus.
+ *
+ * @param {import("./page.js").Page} page
+ * @param {string} label
+ * @param {() => unknown} work
+ * @param {{sign?: Icon, primary?: boolean}} [look]
+ */
+export function action(page, label, work, { sign, primary } = {}) {
+  const busy = page.isBusy(label);
+  return html`<button type="button" class=${primary ? "send" : ""} aria-disabled=${busy} @click=${() => page.act(label, work)}>
+    ${busy ? html`<span class="spinner"></span>` : sign ? icon(sign) : nothing}${label}
+  </button>`;
+}
+
+/**
+ * A listener for the submit of a form.
+ *
+ * @param {(field: (name: string) => string) => unknown} use gets a function that reads the form's fields
+ */
+export function submitted(use) {
+  return (/** @type {SubmitEvent} */ event) => {
+    event.preventDefault();
+    const data = new FormData(/** @type {HTMLFormElement} */ (event.currentTarget));
+    use((name) => String(data.get(name) ?? ""));
+  };
+}
+
+/**
+ * Lets the browser save a file.
+ *
+ * @param {string} name
+ * @param {(string | Uint8Array)[]} pieces
+ */
+export function download(name, pieces) {
+  const parts = pieces.map((piece) => (typeof piece === "string" ? piece : piece.slice()));
+  const href = URL.createObjectURL(new Blob(parts, { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}

@@ -1,0 +1,135 @@
+// What the address of a table asks for, and the same as the parameters of /api/v1/find.
+
+import { quote } from "./client/index.js";
+
+/**
+ * @typedef {import("./fields.js").Kind} Kind
+ * @typedef {"=" | "!=" | "<" | "<=" | ">" | ">=" | "contains" | "starts with"} Sign
+ * @typedef {{field: string, test: string, value: string}} Filter `test` is a name in TESTS
+ * @typedef {{field: string, kind: Kind, sign: Sign, value: string}} Comparison
+ * @typedef {object} Query
+ * @property {string} prefix
+ * @property {string} at a date or a time in UTC; empty for the present
+ * @property {Filter[]} filters
+ * @property {string} sort a field, perhaps with :number or :time; empty for the key
+ * @property {boolean} descending
+ * @property {string} sum a field
+ * @property {string} group a field, perhaps with :day, :month or :year
+ */
+
+/** @type {Map<string, {kind: Kind, words: string, sign: Sign, input: string}>} What a filter can ask of a field. */
+export const TESTS = new Map([
+  ["is", { kind: "text", words: "is", sign: "=", input: "text" }],
+  ["not", { kind: "text", words: "is not", sign: "!=", input: "text" }],
+  ["contains", { kind: "text", words: "contains", sign: "contains", input: "text" }],
+  ["begins", { kind: "text", words: "begins with", sign: "starts with", input: "text" }],
+  ["min", { kind: "number", words: "is at least", sign: ">=", input: "number" }],
+  ["max", { kind: "number", words: "is at most", sign: "<=", input: "number" }],
+  ["over", { kind: "number", words: "is more than", sign: ">", input: "number" }],
+  ["under", { kind: "number", words: "is less than", sign: "<", input: "number" }],
+  ["equals", { kind: "number", words: "equals", sign: "=", input: "number" }],
+  ["differs", { kind: "number", words: "does not equal", sign: "!=", input: "number" }],
+  ["month", { kind: "date", words: "is in the month", sign: "=", input: "month" }],
+  ["day", { kind: "date", words: "is on the day", sign: "=", input: "date" }],
+  ["from", { kind: "date", words: "is on or after", sign: ">=", input: "date" }],
+  ["until", { kind: "date", words: "is on or before", sign: "<=", input: "date" }],
+  ["flag", { kind: "boolean", words: "is", sign: "=", input: "boolean" }],
+]);
+
+/** @type {Record<string, [RegExp, string]>} An address may come from anybody, and its values go into a condition. */
+const FORMS = {
+  number: [/^-?(\d{1,100}(\.\d{1,100})?|\.\d{1,100})$/, "a number such as 1200.50"],
+  month: [/^\d{4}-(0[1-9]|1[0-2])$/, "a month such as 2026-03"],
+  date: [/^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])$/, "a date such as 2026-03-31"],
+  boolean: [/^(true|false)$/, "true or false"],
+};
+
+const FIELD = /^(?:(?:[\p{L}\p{Nd}_$@/-]+|"(?:[^"]|"")*")(?:\.(?!$)|$))+$/u;
+
+/** @type {Record<Kind, string>} */
+const SUFFIXES = { text: "", number: ":number", date: ":time", boolean: "" };
+
+/** @param {import("./fields.js").Column} column */
+export const typed = ({ field, kind }) => field + SUFFIXES[kind];
+
+/**
+ * Splits a name such as `date:month`.
+ *
+ * @param {string} name
+ */
+export function split(name) {
+  const [, field, suffix = ""] = /^(.*?)(?::(number|time|day|month|year))?$/s.exec(name) ?? [];
+  return { field, suffix };
+}
+
+/**
+ * @param {URLSearchParams} params
+ * @returns {Query}
+ */
+export function queryOf(params) {
+  const one = (/** @type {string} */ name) => params.get(name) ?? "";
+  const [tests, values] = [params.getAll("test"), params.getAll("value")];
+  return {
+    prefix: one("prefix"),
+    at: one("at"),
+    filters: params.getAll("field").map((field, i) => ({ field, test: tests[i] ?? "", value: values[i] ?? "" })),
+    sort: one("sort"),
+    descending: params.has("descending"),
+    sum: one("sum"),
+    group: one("group"),
+  };
+}
+
+/**
+ * @param {string} table
+ * @param {Query} query
+ */
+export function paramsOf(table, { filters, descending, ...texts }) {
+  return new URLSearchParams([
+    ["table", table],
+    ...Object.entries(texts).filter(([, text]) => text !== ""),
+    ...filters.flatMap(({ field, test, value }) => Object.entries({ field, test, value })),
+    ...(descending ? [["descending", "yes"]] : []),
+  ]);
+}
+
+/**
+ * The comparisons that a filter stands for. Those of dates compare times, and a day or a month is a range of them.
+ *
+ * @param {Filter} filter
+ * @returns {Comparison[]}
+ */
+export function comparisonsOf({ field, test, value }) {
+  const known = TESTS.get(test);
+  if (!known || !FIELD.test(field)) {
+    throw new Error("a filter in the address is damaged: remove it");
+  }
+  const { kind, sign, input } = known;
+  if (FORMS[input]?.[0].test(value) === false) {
+    throw new Error(`a filter needs ${FORMS[input][1]}, but has “${value}”`);
+  }
+  if (kind !== "date") {
+    return [{ field, kind, sign, value: kind === "number" ? value.replace(/^(-?)\./, "$10.") : value }];
+  }
+  const first = new Date(input === "month" ? value + "-01" : value);
+  const next = new Date(first);
+  next.setUTCMonth(first.getUTCMonth() + (input === "month" ? 1 : 0), input === "month" ? 1 : first.getUTCDate() + 1);
+  /** @type {Comparison[]} */
+  const bounds = [
+    { field, kind, sign: ">=", value: first.toISOString() },
+    { field, kind, sign: "<", value: next.toISOString() },
+  ];
+  return sign === "=" ? bounds : [bounds[sign === ">=" ? 0 : 1]];
+}
+
+/**
+ * The condition of all filters; undefined if there are none.
+ *
+ * @param {Filter[]} filters
+ */
+export function whereOf(filters) {
+  const written = filters
+    .flatMap(comparisonsOf)
+    .map((one) => `${typed(one)} ${one.sign} ${one.kind === "text" ? quote(one.value) : one.value}`);
+  return written.join(" and ") || undefined;
+}

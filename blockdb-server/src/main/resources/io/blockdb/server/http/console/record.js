@@ -1,0 +1,170 @@
+// One record: what it has now, and who changed what and when.
+
+import { startsWith } from "./client/reads.js";
+import { leavesIn } from "./fields.js";
+import { History } from "./history.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { address, keyIn } from "./page.js";
+import { action, download, heading, icon, notice, stored, time } from "./parts.js";
+import { authorOf, holdsOf, tableNamed } from "./revisions.js";
+import { counted, dayOf, digits, textOf } from "./text.js";
+import { differencesView, fieldsView } from "./values.js";
+
+/**
+ * @typedef {import("./history.js").Change} Change
+ * @typedef {import("./page.js").Page} Page
+ * @typedef {import("./revisions.js").Revision} Revision
+ * @typedef {{at: number, sign: import("./parts.js").Icon, title: unknown, check?: import("./marks.js").Check, body?: unknown}} Happening
+ */
+
+/** @type {(revision: Revision, micros: number) => boolean} */
+const hasExpired = ({ expiresAt }, micros) => expiresAt !== undefined && expiresAt <= micros;
+
+/** @type {(verb: string, revision: Revision) => unknown} */
+const doneBy = (verb, revision) => (revision.author ? html`${verb} by ${authorOf(revision)}` : verb);
+
+/**
+ * @param {Page} page
+ * @param {Change} change
+ */
+function links({ user }, { revision: { sequence, ledger, height, value }, batch }) {
+  const others = (batch?.count ?? 1) - 1;
+  const together = batch?.tx_id
+    ? "Part of a transaction"
+    : others > 0
+      ? `Written with ${counted(others, "other record")}`
+      : undefined;
+  const block = `Block ${digits(height ?? 0)}`;
+  return html`<p class="links">
+    ${together ? html`<a href=${address("transaction", { ledger, sequence })}>${together}</a>` : nothing}
+    ${user.audits ? html`<a href=${address("ledger", { block: height, ledger })}>${block}</a>` : html`<span>${block}</span>`}
+    ${value ? html`<button type="button" class="link" @click=${() => download(`value-${sequence}`, [value])}>Save the value</button>` : nothing}
+  </p>`;
+}
+
+/**
+ * The write of a revision, and its expiry and erasure if there were such.
+ *
+ * @param {Page} page
+ * @param {Change} change
+ * @param {Revision | undefined} before
+ * @param {number} until when the next revision came; now for the newest one
+ * @param {string} first the verb for a revision without one before it
+ * @returns {Happening[]}
+ */
+function happeningsOf(page, change, before, until, first) {
+  const { revision, check, erasure } = change;
+  const { value, deleted, expiresAt, timestamp: at = 0 } = revision;
+  const fresh = !before || before.deleted || hasExpired(before, at);
+  const verb = deleted ? "Deleted" : !before ? first : fresh ? "Created again" : "Changed";
+  let content;
+  if (value) {
+    content = !fresh && before.value ? differencesView(before.value, value) : fieldsView(value);
+  } else if (!deleted && (value === null || erasure)) {
+    content = html`<p class="soft">This value was erased.${erasure ? "" : " Auditors see when, by whom and why."}</p>`;
+  }
+  const expiry = expiresAt === undefined ? nothing : html`<p class="soft">Valid until ${time(expiresAt)}.</p>`;
+  const body = html`${content}${expiry}${links(page, change)}`;
+  /** @type {Happening[]} */
+  const all = [{ at, sign: deleted ? "cross" : fresh ? "plus" : "pen", title: doneBy(verb, revision), check, body }];
+  if (expiresAt !== undefined && hasExpired(revision, until)) {
+    all.push({ at: expiresAt, sign: "clock", title: "Expired" });
+  }
+  if (erasure) {
+    const reason = leavesIn(erasure.revision.value, "reason")[0]?.text;
+    all.push({
+      at: erasure.revision.timestamp ?? at,
+      sign: "dash",
+      title: doneBy("Erased", erasure.revision),
+      check: erasure.check,
+      body: html`<p>Reason: ${reason ? stored(reason, 2000) : "none was given"}</p>
+        <p class="soft">The value of ${time(at)} is gone for good.</p>`,
+    });
+  }
+  return all;
+}
+
+/**
+ * @param {Page} page
+ * @param {History} history
+ * @param {string} first
+ */
+function timeline(page, { changes, more }, first) {
+  const now = more ? 0 : Date.now() * 1000;
+  const happenings = changes.flatMap((change, i) =>
+    happeningsOf(page, change, changes[i - 1]?.revision, changes[i + 1]?.revision.timestamp ?? now, first),
+  );
+  return html`<ol class="timeline">
+    ${happenings
+      .sort((one, other) => one.at - other.at)
+      .map(
+        ({ at, sign, title, check, body }) => html`<li>
+          <span class="dot">${icon(sign)}</span>
+          <div class="happening">
+            <div class="title"><h3>${title}</h3><span class="row soft">${time(at)}${check?.sign()}</span></div>
+            ${body}
+          </div>
+        </li>`,
+      )}
+  </ol>`;
+}
+
+/** @param {History} history */
+function present({ changes, more, present: read }) {
+  /** @type {Change | undefined} */
+  const newest = more ? read : changes.at(-1);
+  const { value, deleted } = newest?.revision ?? {};
+  const gone = (/** @type {string} */ text) => html`<p class="soft">${text}</p>`;
+  let content;
+  if (!newest) {
+    content = gone("The later changes show what has become of this record.");
+  } else if (deleted || hasExpired(newest.revision, Date.now() * 1000)) {
+    content = gone(`This record ${deleted ? "was deleted" : "has expired"}. Its history stays.`);
+  } else if (value === undefined && !newest.erasure) {
+    content = gone("Your role does not include values. Ask the administrator for the role reader.");
+  } else {
+    content = value ? fieldsView(value) : gone("The value was erased. The ledger keeps who wrote it and when.");
+  }
+  return html`<section class="card" aria-labelledby="now">
+    <div class="title"><h2 id="now">Now</h2>${newest?.check.sign()}</div>
+    ${content}
+  </section>`;
+}
+
+/** @type {import("./page.js").Open} */
+export async function open(page) {
+  const { params, user } = page;
+  const key = keyIn(params);
+  const [table, holds] = await Promise.all([tableNamed(page, params.get("table") ?? "default"), holdsOf(page)]);
+  const { name } = table;
+  const history = new History(page, table, key, (name.startsWith("_") && params.get("ledger")) || undefined);
+  await history.showMore();
+  /** @type {[string, string][]} */
+  const above = [
+    ["Tables", address("tables")],
+    [name, address("table", { table: name })],
+  ];
+  if (history.changes.length === 0) {
+    const similar = address("table", { table: name, prefix: textOf(key) });
+    return () => html`${heading(stored(key), { above, below: table.proved ? history.check?.mark() : undefined })}
+      ${notice("info", html`There is no record with this key. <a href=${similar}>Look for keys that begin like this</a>`)}`;
+  }
+  const whole = user.reads(name) || table.proved;
+  const holding = holds.filter((hold) => hold.table === name && startsWith(key, hold.prefix));
+  return () => html`${heading(stored(key), { above })}
+    ${holding.map((hold) =>
+      notice(
+        "info",
+        html`<strong>Legal hold ${hold.name}</strong>, since ${dayOf(hold.timestamp)}: ${stored(hold.reason, 2000)}. Nobody can erase this record meanwhile.`,
+        "lock",
+      ),
+    )}
+    <div class="record">
+      ${present(history)}
+      <section class="card" aria-labelledby="history">
+        <div class="title"><h2 id="history">${whole ? "History" : "Newest change"}</h2>${history.check?.mark()}</div>
+        ${timeline(page, history, whole ? "Created" : "Written")}
+        ${history.more ? html`<p>${action(page, "Show later changes", () => history.showMore())}</p>` : nothing}
+      </section>
+    </div>`;
+}

@@ -1,0 +1,151 @@
+// One write of a record as a page shows it, and the tables that have such records.
+
+import { base64 } from "./client/verifier/bytes.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { icon, stored } from "./parts.js";
+import { counted } from "./text.js";
+
+/**
+ * What is undefined here is not on the screen. Everything else is compared with the proof.
+ *
+ * @typedef {object} Revision
+ * @property {string} table
+ * @property {Uint8Array} key
+ * @property {number} sequence
+ * @property {boolean} deleted
+ * @property {Uint8Array | null} [value] null if it is deleted or erased
+ * @property {string} author an id; empty if none is recorded
+ * @property {string} [authorName]
+ * @property {number} [timestamp]
+ * @property {number} [height]
+ * @property {number} [expiresAt] only undefined if it never expires
+ * @property {string} [ledger]
+ */
+
+/**
+ * An entry of an answer in base64.
+ *
+ * @typedef {{key?: string, value?: string | null, table?: string, kind?: string, sequence_number: number, height?: number,
+ *   timestamp?: number, expires_at?: number, author?: string, author_name?: string}} Listed
+ */
+
+/**
+ * @typedef {{name: string, policy: string, erasable: boolean, proved?: boolean, keep?: string, erase_after?: string,
+ *   entries?: number, entries_estimated?: boolean}} Table
+ * @typedef {{ledger_id: string, height: number, cut?: string, entries: number, tables: Table[]}} Tables
+ * @typedef {{name: string, table: string, prefix: Uint8Array, reason: string, timestamp: number}} Hold
+ */
+
+/**
+ * @param {Listed} listed
+ * @param {{table?: string, key?: Uint8Array, ledger?: string}} known what was asked for, or stands elsewhere in the answer
+ * @returns {Revision}
+ */
+export function revisionOf(listed, known) {
+  const { value } = listed;
+  return {
+    table: known.table ?? String(listed.table),
+    key: known.key ?? base64(listed.key, "a key"),
+    sequence: listed.sequence_number,
+    deleted: listed.kind === "delete",
+    value: typeof value === "string" ? base64(value, "a value") : value,
+    author: listed.author ?? "",
+    authorName: listed.author_name,
+    timestamp: listed.timestamp,
+    height: listed.height,
+    expiresAt: listed.expires_at || undefined,
+    ledger: known.ledger,
+  };
+}
+
+/**
+ * @param {import("./client/index.js").Entry} entry that the client has read
+ * @param {boolean} readable whether the user may read its value
+ * @returns {Revision}
+ */
+export function revisionOfEntry(entry, readable) {
+  const { table, key, sequence, deleted, author = "", timestamp, height, expiresAt, ledgerId: ledger } = entry;
+  const value = readable ? entry.value : undefined;
+  return { table, key, sequence, deleted, value, author, timestamp, height, expiresAt, ledger };
+}
+
+/**
+ * Returns a function that adds the name of its author to a revision, as far as the user may know names.
+ *
+ * @param {import("./page.js").Page} page
+ */
+export async function naming({ db, user, signal }) {
+  /** @type {{principals: {id: string | null, name: string | null}[]}} */
+  const { principals } = user.audits
+    ? await db.request("auth/principals", { signal })
+    : { principals: [{ id: user.who.principal, name: user.who.name }] };
+  const names = new Map(principals.map(({ id, name }) => [id, name]));
+  return (/** @type {Revision} */ revision) => ({ ...revision, authorName: names.get(revision.author) ?? undefined });
+}
+
+/** @param {Revision} revision */
+export function authorOf({ author, authorName }) {
+  if (authorName !== undefined) {
+    return stored(authorName);
+  }
+  return author
+    ? html`<span title="Auditors see the name of this user.">user ${stored(author)}</span>`
+    : html`<span class="soft">not recorded</span>`;
+}
+
+/**
+ * The table with a name, as the server describes it. It does not list its own tables.
+ *
+ * @param {import("./page.js").Page} page
+ * @param {string} name
+ * @returns {Promise<Table>}
+ */
+export async function tableNamed({ db, user, signal }, name) {
+  if (!user.sees(name)) {
+    throw new Error(`your role does not include the table ${name}: ask the administrator for the role reader`);
+  }
+  /** @type {Tables} */
+  const { tables } = await db.request("tables", { signal });
+  const table = tables.find((one) => one.name === name);
+  if (!table && !name.startsWith("_")) {
+    throw new Error(`there is no table with the name ${name}`);
+  }
+  return table ?? { name, policy: "versioned", erasable: false };
+}
+
+/**
+ * The holds that stand, if the user may know them.
+ *
+ * @param {import("./page.js").Page} page
+ * @returns {Promise<Hold[]>}
+ */
+export async function holdsOf({ db, user, signal }) {
+  /** @type {{holds: (Omit<Hold, "prefix"> & {prefix: string, encoding: string})[]}} */
+  const { holds } = user.audits ? await db.request("holds", { signal }) : { holds: [] };
+  return holds.map((hold) => ({
+    ...hold,
+    prefix: hold.encoding === "base64" ? base64(hold.prefix, "a prefix") : new TextEncoder().encode(hold.prefix),
+  }));
+}
+
+/** @param {string} period such as "10y" */
+function inWords(period) {
+  const unit = { y: "year", d: "day", h: "hour", s: "second" }[period.slice(-1)];
+  return unit ? counted(Number.parseInt(period, 10), unit) : period;
+}
+
+/**
+ * @param {Table} table
+ * @param {Hold[]} holds
+ */
+export function rulesOf({ name, policy, erasable, proved, keep, erase_after }, holds) {
+  const held = holds.filter(({ table }) => table === name).length;
+  const rules = [
+    policy === "versioned" ? "Keeps every change" : "Written once",
+    proved && "Can prove completeness",
+    keep && `Kept for ${inWords(keep)}`,
+    erase_after ? `Erased after ${inWords(erase_after)}` : erasable && "Erasable",
+  ];
+  return html`${rules.map((rule) => (rule ? html`<span class="tag">${rule}</span>` : nothing))}
+    ${held > 0 ? html`<span class="tag">${icon("lock")}${counted(held, "legal hold")}</span>` : nothing}`;
+}

@@ -1,0 +1,161 @@
+// The controls above a table. Each one changes the address, and the page follows that.
+
+import { labelOf } from "./fields.js";
+import { keyed } from "./lit/directives/keyed.js";
+import { live } from "./lit/directives/live.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { icon, stored, submitted } from "./parts.js";
+import { comparisonsOf, split, TESTS } from "./query.js";
+import { shortened, visible } from "./text.js";
+
+/**
+ * @typedef {import("./fields.js").Column} Column
+ * @typedef {import("./query.js").Query} Query
+ * @typedef {(changes: Partial<Query>) => void} Go
+ */
+
+/** @param {string} name such as `date:month` */
+export function groupLabel(name) {
+  const { field, suffix } = split(name);
+  return labelOf(field) + (suffix ? ` (${suffix})` : "");
+}
+
+/**
+ * @param {string} label
+ * @param {string[][]} options values and their texts
+ * @param {string} chosen
+ * @param {(value: string) => void} choose
+ */
+function choice(label, options, chosen, choose) {
+  const changed = (/** @type {Event} */ event) => choose(/** @type {HTMLSelectElement} */ (event.target).value);
+  const all = options.some(([value]) => value === chosen) ? options : [...options, [chosen, groupLabel(chosen)]];
+  return html`<label>${label}
+    <select aria-label=${label} @change=${changed}>
+      ${all.map(([value, text]) => html`<option value=${value} .selected=${value === chosen}>${visible(shortened(text, 60))}</option>`)}
+    </select>
+  </label>`;
+}
+
+/**
+ * @param {Query} query
+ * @param {Go} go
+ */
+function keysAndDate({ prefix, at }, go) {
+  const submit = submitted((field) => {
+    const [day, time] = [field("day"), field("time")];
+    go({ prefix: field("prefix"), at: day && time ? `${day}T${time.padEnd(8, ":00")}Z` : day });
+  });
+  return html`<form class="fields" role="search" @submit=${submit}>
+    ${keyed(
+      prefix + at,
+      html`<label class="wide">Key begins with <input name="prefix" type="search" value=${prefix} autocomplete="off" autocapitalize="none" spellcheck="false" /></label>
+        <label>As it was on <input name="day" type="date" value=${at.slice(0, 10)} max=${new Date().toISOString().slice(0, 10)} /></label>
+        ${at ? html`<label>at (UTC) <input name="time" type="time" step="1" value=${at.slice(11, 19)} /></label>` : nothing}`,
+    )}
+    <button class="send">Search</button>
+  </form>`;
+}
+
+/**
+ * Returns the view of the controls.
+ *
+ * @param {import("./page.js").Page} page
+ * @param {Query} query
+ * @param {Column[]} columns the fields to offer
+ * @param {Go} go
+ */
+export function searchView(page, query, columns, go) {
+  const fields = columns.filter(({ field }) => field !== "");
+  /** @type {{column: Column, test: string, value: string} | undefined} The filter that the user is building. */
+  let draft;
+  const testsOf = (/** @type {Column} */ { kind }) => [...TESTS].filter(([, test]) => test.kind === kind);
+  const begin = (/** @type {Column} */ column) => {
+    draft = { column, test: testsOf(column)[0][0], value: column.kind === "boolean" ? "true" : "" };
+    page.redraw();
+  };
+
+  /** @param {NonNullable<typeof draft>} filter */
+  const builder = (filter) => {
+    const { input = "text" } = TESTS.get(filter.test) ?? {};
+    const add = submitted(() =>
+      page.act("filter", () => {
+        const added = { field: filter.column.field, test: filter.test, value: filter.value };
+        comparisonsOf(added);
+        go({ filters: [...query.filters, added] });
+      }),
+    );
+    const typing = (/** @type {Event} */ event) => {
+      filter.value = /** @type {HTMLInputElement} */ (event.target).value;
+    };
+    return html`<form class="fields builder" id="builder" aria-label="New filter" @submit=${add}>
+      ${choice(
+        "Field",
+        fields.map(({ field }) => [field, labelOf(field)]),
+        filter.column.field,
+        (name) => begin(fields.find(({ field }) => field === name) ?? fields[0]),
+      )}
+      ${choice(
+        "Condition",
+        testsOf(filter.column).map(([name, { words }]) => [name, words]),
+        filter.test,
+        (test) => {
+          Object.assign(filter, { test, value: TESTS.get(test)?.input === input ? filter.value : "" });
+          page.redraw();
+        },
+      )}
+      ${
+        input === "boolean"
+          ? choice(
+              "Value",
+              [
+                ["true", "true"],
+                ["false", "false"],
+              ],
+              filter.value,
+              (value) => Object.assign(filter, { value }),
+            )
+          : html`<label>Value <input type=${input} step="any" required placeholder=${input === "month" ? "2026-03" : ""} .value=${live(filter.value)} @input=${typing} /></label>`
+      }
+      <button class="send">Apply</button>
+    </form>`;
+  };
+
+  const toggle = () => {
+    if (draft) {
+      draft = undefined;
+      page.redraw();
+    } else {
+      begin(fields[0]);
+    }
+  };
+  const chips = query.filters.map((filter) => {
+    const words = `${labelOf(filter.field)} ${TESTS.get(filter.test)?.words ?? "?"} ${filter.value}`;
+    const remove = () => go({ filters: query.filters.filter((other) => other !== filter) });
+    return html`<button type="button" class="chip" aria-label="Remove the filter: ${visible(words)}" @click=${remove}>${stored(words, 80)}${icon("cross")}</button>`;
+  });
+  const sums = fields.filter(({ kind }) => kind === "number").map(({ field }) => [field, labelOf(field)]);
+  const groups = fields
+    .flatMap(({ field, kind }) =>
+      kind === "date" ? ["day", "month", "year"].map((period) => `${field}:${period}`) : field,
+    )
+    .map((name) => [name, groupLabel(name)]);
+
+  return () => html`<section class="card" aria-label="Search">
+    ${keysAndDate(query, go)}
+    ${
+      fields.length + chips.length === 0 && !query.sum && !query.group
+        ? nothing
+        : html`<div class="refine">
+            <div class="row">
+              ${chips}
+              ${fields.length > 0 ? html`<button type="button" aria-expanded=${Boolean(draft)} @click=${toggle}>${icon(draft ? "dash" : "plus")}Add a filter</button>` : nothing}
+            </div>
+            <div class="row">
+              ${choice("Add up", [["", "nothing"], ...sums], query.sum, (sum) => go({ sum }))}
+              ${choice("Group by", [["", "nothing"], ...groups], query.group, (group) => go({ group }))}
+            </div>
+          </div>`
+    }
+    ${draft ? builder(draft) : nothing}
+  </section>`;
+}

@@ -1,0 +1,216 @@
+// The records of one table as a grid, with their totals.
+
+import { csvOf } from "./csv.js";
+import { columnsOf, labelOf, leavesIn } from "./fields.js";
+import { Listing, scanned } from "./listing.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { address, recordAddress } from "./page.js";
+import { action, download, grid, heading, icon, notice, stored, submitted, time } from "./parts.js";
+import { paramsOf, queryOf, split, typed } from "./query.js";
+import { authorOf, holdsOf, rulesOf, tableNamed } from "./revisions.js";
+import { groupLabel, searchView } from "./search.js";
+import { unless } from "./server.js";
+import { counted, dayOf, digits, explained, isoOf, textOrHex, timeOf } from "./text.js";
+
+/**
+ * @typedef {import("./fields.js").Column} Column
+ * @typedef {import("./page.js").Page} Page
+ * @typedef {import("./query.js").Query} Query
+ * @typedef {import("./revisions.js").Revision} Revision
+ */
+
+const COLUMNS_SHOWN = 16;
+const COLUMNS_EXPORTED = 1000;
+
+/** How many records are read to find the fields of a table. */
+const SAMPLE = 25;
+
+/** @type {(record: Revision, column: Column) => string} */
+const cellOf = ({ value }, { field }) =>
+  leavesIn(value, field)
+    .filter(({ type }) => type !== "empty")
+    .map(({ text }) => text)
+    .join(", ");
+
+/**
+ * @param {string} table
+ * @param {Revision[]} records
+ */
+function saveRecords(table, records) {
+  const columns = columnsOf(records);
+  if (columns.length > COLUMNS_EXPORTED) {
+    throw new Error(
+      `the records have ${digits(columns.length)} different fields, too many for CSV: use blockdb-cli export`,
+    );
+  }
+  const rows = records.map((record) => [
+    textOrHex(record.key),
+    ...columns.map((column) => cellOf(record, column)),
+    record.timestamp === undefined ? "" : isoOf(record.timestamp),
+    record.authorName ?? record.author,
+    record.value === null ? "erased" : "",
+  ]);
+  const names = ["Key", ...columns.map(({ field }) => labelOf(field)), "Last written", "By", "Remark"];
+  download(table + ".csv", csvOf([names, ...rows]));
+}
+
+/**
+ * @param {string} table
+ * @param {Query} query
+ * @param {import("./listing.js").Totals} totals
+ */
+function totalsCard(table, { group, sum }, { groups, more, check }) {
+  const names = [...(group ? [groupLabel(group)] : []), "Records", ...(sum ? [`Sum of ${labelOf(sum)}`] : [])];
+  const cells = groups.map((one) => [
+    ...(group ? [one.name ?? ""] : []),
+    String(one.count),
+    ...(sum ? [one.sum ?? ""] : []),
+  ]);
+  const isName = (/** @type {number} */ column) => group !== "" && column === 0;
+  const save = () => download(table + "-totals.csv", csvOf([names, ...cells]));
+  const [count, total] = cells[0] ?? ["0", ""];
+  return html`<section class="card totals" aria-labelledby="totals">
+    <div class="title">
+      <div class="row"><h2 id="totals">Totals</h2>${check.mark()}</div>
+      ${group ? html`<button type="button" @click=${save}>${icon("save")}Download the totals</button>` : nothing}
+    </div>
+    ${more ? notice("warn", `These are only the first ${counted(groups.length, "group")}. Narrow the search.`) : nothing}
+    ${
+      group
+        ? grid(
+            "Table of the totals",
+            names.map((name, i) => html`<th scope="col" class=${isName(i) ? "" : "number"}>${stored(name)}</th>`),
+            cells.map(
+              (row) =>
+                html`<tr>${row.map((cell, i) => html`<td class=${isName(i) ? "" : "number"}>${cell === "" ? html`<span class="soft">none</span>` : stored(cell)}</td>`)}</tr>`,
+            ),
+          )
+        : html`<dl class="figures">
+            <div><dt>${stored(names[1])}</dt><dd>${total || "none"}</dd></div>
+            <div><dt>Records</dt><dd>${digits(Number(count))}</dd></div>
+          </dl>`
+    }
+  </section>`;
+}
+
+/**
+ * @param {Page} page
+ * @param {Query} query
+ * @param {Listing} listing
+ * @param {Column[]} columns
+ * @param {import("./search.js").Go} go
+ */
+function recordsGrid(page, query, listing, columns, go) {
+  const readable = listing.rows.every(({ record }) => record.value !== undefined);
+  /** @type {(label: unknown, sort: string, sortable: boolean, kind?: string) => unknown} */
+  const header = (label, sort, sortable, kind) => {
+    const active = sortable && split(query.sort).field === split(sort).field;
+    const sorted = () => go({ sort, descending: active && !query.descending });
+    return html`<th scope="col" class=${kind ?? ""} aria-sort=${active ? (query.descending ? "descending" : "ascending") : nothing}>
+      ${sortable ? html`<button type="button" class="sort" @click=${sorted}>${label}${active ? icon(query.descending ? "down" : "up") : nothing}</button>` : label}
+    </th>`;
+  };
+  // The server finds records in an order of its own, unless a field is named.
+  const byKey = page.user.reads(listing.rows[0].record.table) && (query.prefix !== "" || query.filters.length === 0);
+  const head = [
+    html`<th scope="col" class="tight"><span class="unseen">Proof</span></th>`,
+    header("Key", "", byKey),
+    ...columns.map((column) =>
+      header(stored(labelOf(column.field), 40), typed(column), column.field !== "", column.kind),
+    ),
+    ...(readable ? ["Last written"] : []),
+    "By",
+  ];
+  const rows = listing.rows.map(
+    ({ record, check }) => html`<tr>
+      <td class="tight">${check.sign()}</td>
+      <th scope="row"><a href=${recordAddress(record)}>${stored(record.key, 60)}</a>${record.value === null ? html` <span class="tag">erased</span>` : nothing}</th>
+      ${columns.map((column) => html`<td class=${column.kind}>${stored(cellOf(record, column).replace(/[\n\t]/g, " "), 60)}</td>`)}
+      ${readable ? html`<td class="soft">${time(record.timestamp ?? 0, dayOf)}</td>` : nothing}
+      <td class="soft">${authorOf(record)}</td>
+    </tr>`,
+  );
+  return grid("Table of the records", head, rows);
+}
+
+/**
+ * For an auditor who may not read a table that cannot prove its keys.
+ *
+ * @param {string} table
+ */
+function lookUp(table) {
+  const submit = submitted((field) => location.assign(address("record", { table, key: field("key") })));
+  return html`<form class="card" @submit=${submit}>
+    <p>You can check the newest change of a record whose key you know, or follow all changes in the <a href=${address("ledger")}>ledger</a>.</p>
+    <div class="fields"><label class="wide">Key <input name="key" required spellcheck="false" /></label><button class="send">Look up</button></div>
+  </form>`;
+}
+
+/** @param {string} at */
+function pastNotice(at) {
+  const micros = Date.parse(at) * 1000;
+  const when = Number.isNaN(micros)
+    ? `after block ${at}`
+    : at.length > 10
+      ? `on ${timeOf(micros)}`
+      : `at the end of ${dayOf(micros)}`;
+  return `This is the table as it was ${when}, without records that have expired since.`;
+}
+
+/** @type {import("./page.js").Open} */
+export async function open(page) {
+  const query = queryOf(page.params);
+  const [table, holds] = await Promise.all([tableNamed(page, page.params.get("table") ?? "default"), holdsOf(page)]);
+  const { name } = table;
+  const readable = page.user.reads(name);
+  const top = (/** @type {unknown} */ actions) =>
+    html`${heading(stored(name), { above: [["Tables", address("tables")]], below: rulesOf(table, holds), actions })}
+      ${readable ? nothing : notice("info", "Your role shows who wrote which key and when. To see the values too, ask the administrator for the role reader.")}`;
+  if (!readable && !table.proved) {
+    return () => html`${top(undefined)}${lookUp(name)}`;
+  }
+  const go = (/** @type {Partial<Query>} */ changes) => {
+    const before = location.hash;
+    location.hash = address("table", paramsOf(name, { ...query, ...changes }));
+    if (location.hash === before) {
+      page.reload();
+    }
+  };
+  /** A search that fails leaves its controls on the page, so that the user can correct it. */
+  let failure = "";
+  const [listing, sample] = await Promise.all([
+    Listing.open(page, table, query).catch((error) => {
+      failure = explained(error);
+      return undefined;
+    }),
+    readable ? unless([400], scanned(page, table, { ...query, at: "", descending: false })(SAMPLE).next()) : undefined,
+  ]);
+  const known = () =>
+    columnsOf([...(listing?.rows.map(({ record }) => record) ?? []), ...(sample?.value?.records ?? [])]);
+  const search = searchView(page, query, known().slice(0, 200), go);
+
+  /** @param {Listing} shown */
+  const records = (shown) => {
+    const { rows, more, count } = shown;
+    const columns = known();
+    const title = !more
+      ? counted(rows.length, "record")
+      : count
+        ? `${digits(rows.length)} of ${counted(count, "record")}`
+        : `The first ${counted(rows.length, "record")}`;
+    return html`${[...shown.gaps].map(([field, gaps]) => notice("warn", html`At least ${counted(gaps, "record has", "records have")} no usable value in the field “${stored(labelOf(field))}”. A filter, an order or a sum of this field leaves such records out.`))}
+      ${shown.totals ? totalsCard(name, query, shown.totals) : nothing}
+      <section class="card records" aria-labelledby="count">
+        <div class="title">
+          <div class="row"><h2 id="count" aria-live="polite">${title}</h2>${rows.length > 0 || shown.check?.verdict.state !== "partly" ? shown.check?.mark() : nothing}</div>
+          ${rows.length > 0 ? action(page, "Download CSV", async () => saveRecords(name, await shown.all()), { sign: "save" }) : nothing}
+        </div>
+        ${rows.length > 0 ? recordsGrid(page, query, shown, columns.slice(0, COLUMNS_SHOWN), go) : html`<p class="empty">Nothing was found.${query.prefix || query.filters.length > 0 ? " Upper and lower case must match." : ""}</p>`}
+        ${columns.length > COLUMNS_SHOWN ? html`<p class="soft">The page of a record and the CSV file have ${counted(columns.length - COLUMNS_SHOWN, "more field")}.</p>` : nothing}
+        ${more ? html`<p>${action(page, "Show more", () => shown.showMore())}</p>` : nothing}
+      </section>`;
+  };
+  return () => html`${top(undefined)} ${search()}
+    ${query.at && listing ? notice("info", html`${pastNotice(query.at)} <a href=${address("table", paramsOf(name, { ...query, at: "" }))}>Show the present</a>`, "clock") : nothing}
+    ${listing ? records(listing) : notice("bad", failure)}`;
+}

@@ -1,0 +1,62 @@
+// Shows a value field by field, and the differences between two values.
+
+import { differences, labelOf, leavesOf } from "./fields.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { facts, stored } from "./parts.js";
+import { counted } from "./text.js";
+
+const FIELDS_SHOWN = 200;
+const CHARACTERS_SHOWN = 5000;
+
+/** @param {number} count of all fields */
+const rest = (count) =>
+  count > FIELDS_SHOWN
+    ? html`<p class="soft">And ${counted(count - FIELDS_SHOWN, "more field")}. Save the value to see all.</p>`
+    : nothing;
+
+/** @param {Uint8Array} value */
+export function fieldsView(value) {
+  const leaves = leavesOf(value);
+  const shown = leaves.slice(0, FIELDS_SHOWN);
+  return html`${facts(shown.map(({ place, text }) => [stored(labelOf(place)), text === "" ? html`<span class="soft">empty</span>` : stored(text, CHARACTERS_SHOWN)]))}${rest(leaves.length)}`;
+}
+
+/**
+ * The text of a leaf from a little before the place where it differs from another.
+ *
+ * @param {import("./fields.js").Leaf} leaf
+ * @param {import("./fields.js").Leaf} [other]
+ */
+function differing({ type, text }, other) {
+  if (type === "text" && (text === "" || text.trim() !== text || text === other?.text)) {
+    return stored(`“${text}”`, CHARACTERS_SHOWN);
+  }
+  let same = 0;
+  while (same < text.length && text[same] === other?.text[same]) {
+    same++;
+  }
+  return stored(same > 300 ? "…" + text.slice(same - 100) : text, CHARACTERS_SHOWN);
+}
+
+/**
+ * @param {Uint8Array} before
+ * @param {Uint8Array} after
+ */
+export function differencesView(before, after) {
+  const changed = differences(before, after);
+  if (changed.length === 0) {
+    return html`<p class="soft">No field has changed.</p>`;
+  }
+  const rows = changed.slice(0, FIELDS_SHOWN).map(
+    ({ place, old, now }) =>
+      /** @type {[unknown, unknown]} */ ([
+        stored(labelOf(place)),
+        html`<span class="change">
+        ${old ? html`<span class="unseen">from</span><del>${differing(old, now)}</del>` : html`<span class="soft">added</span>`}
+        ${old && now ? html`<span aria-hidden="true">→</span>` : nothing}
+        ${now ? html`<span class="unseen">to</span><ins>${differing(now, old)}</ins>` : html`<span class="soft">removed</span>`}
+      </span>`,
+      ]),
+  );
+  return html`${facts(rows)}${rest(changed.length)}`;
+}

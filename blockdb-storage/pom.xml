@@ -53,7 +53,48 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <!-- An evidence file contains the verifier of the JavaScript client, and lit-html. -->
+      <resource>
+        <targetPath>io/blockdb/evidence/verifier</targetPath>
+        <directory>../clients/js/src/verifier</directory>
+      </resource>
+      <resource>
+        <targetPath>io/blockdb/evidence/lit</targetPath>
+        <directory>${project.build.directory}/webjars/META-INF/resources/webjars/lit-html/${lit-html.version}</directory>
+        <includes>
+          <include>lit-html.js</include>
+        </includes>
+      </resource>
+    </resources>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>lit-html</id>
+            <goals>
+              <goal>unpack</goal>
+            </goals>
+            <phase>generate-resources</phase>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>lit-html</artifactId>
+                  <version>${lit-html.version}</version>
+                </artifactItem>
+              </artifactItems>
+              <includes>**/lit-html.js</includes>
+              <outputDirectory>${project.build.directory}/webjars</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

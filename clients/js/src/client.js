@@ -246,6 +246,21 @@ export class BlockDb {
   }
 
   /**
+   * The HTML of an evidence file: of the record `key`, of all records with `prefix`, or of the whole table. Its data is
+   * checked with the client's keys and checkpoints.
+   *
+   * @param {{ table?: string, key?: string | Uint8Array, prefix?: string | Uint8Array, signal?: AbortSignal }} [options]
+   * @returns {Promise<string>}
+   */
+  async evidence({ table = "default", key, prefix, signal } = {}) {
+    if (key !== undefined && prefix !== undefined) {
+      throw new TypeError("key cannot be combined with prefix");
+    }
+    const bytes = key !== undefined ? toKey(key) : prefix?.length ? toKey(prefix) : new Uint8Array();
+    return this.#reads.trust().evidence(table, key !== undefined, bytes, signal);
+  }
+
+  /**
    * The newest checkpoint of each ledger, after checking that it continues the remembered one. Needs keys.
    *
    * @param {CallOptions} [options]

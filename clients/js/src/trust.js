@@ -20,6 +20,7 @@ import {
   parseGrowth,
   parseSigners,
 } from "./verifier/checkpoint.js";
+import { checkEvidence } from "./verifier/evidence.js";
 import { LAYOUT_KEY, LAYOUT_TABLE, parseLayout, shardOf } from "./verifier/layout.js";
 import { checkParsed, parseReceipt } from "./verifier/receipt.js";
 import { Refused } from "./verifier/refused.js";
@@ -43,6 +44,9 @@ import { checkWitnesses } from "./verifier/witnesses.js";
  */
 
 /** @typedef {{text: string, receipt: Receipt}} Served */
+
+/** In milliseconds. The server makes thousands of receipts before it answers. */
+const EVIDENCE_TIMEOUT = 120_000;
 
 /** The signatures of a checkpoint do not suffice. Other members of a cluster may add theirs. */
 class Unsigned extends UnprovedError {}
@@ -415,6 +419,39 @@ export class Trust {
       return { ...proved, json };
     };
     return this.#caughtUp(prove, ledger, signers, signal);
+  }
+
+  // ---- Evidence files
+
+  /**
+   * Fetches and checks an evidence file. It must have all remembered blocks.
+   *
+   * @param {string} table
+   * @param {boolean} oneKey
+   * @param {Uint8Array} key the key or the prefix
+   * @param {AbortSignal} [signal]
+   */
+  async evidence(table, oneKey, key, signal) {
+    const { ids, signers } = await this.#ledgers(signal);
+    const before = await Promise.all(ids.map((ledger) => this.#remembered(ledger)));
+    const query = { table, encoding: "base64", [oneKey ? "key" : "prefix"]: key };
+    const headers = { Accept: "text/html, application/problem+json" };
+    const timeout = Math.max(this.#http.timeout, EVIDENCE_TIMEOUT);
+    const file = await this.#http.send({ path: "evidence", query, headers, timeout, signal }, String);
+    const proved = await proving(checkEvidence(file, signers, this.#threshold), file);
+    if (
+      proved.table !== table ||
+      proved.oneKey !== oneKey ||
+      !equal(proved.key, key) ||
+      proved.foundPage !== proved.page ||
+      proved.parts.some(({ head, shard, shards }) => shards !== ids.length || ledgerOf(head.origin) !== ids[shard])
+    ) {
+      throw new UnprovedError("the answer is not the evidence file that was asked for", file);
+    }
+    for (const { head, shard } of proved.parts) {
+      await this.#advance(head, signers, before[shard], signal);
+    }
+    return file;
   }
 
   // ---- Checkpoints

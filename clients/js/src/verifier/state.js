@@ -27,6 +27,7 @@ import { leafHash } from "./tree.js";
  * @property {"key" | "history" | "prefix" | "range"} kind
  * @property {Uint8Array} key the key, the prefix, or the first key of the range
  * @property {Uint8Array} [end] the key before which a range ends
+ * @property {boolean} [histories] with a prefix: all revisions of its keys. Only evidence files answer that
  * @property {number} [at] the state after this many blocks, which is a height plus one. Default: all that the signers confirm
  * @property {number} [atLeast] refuses a state after fewer blocks
  */
@@ -194,7 +195,7 @@ export async function checkPage({ receipt, next, runs, entries }, question, prev
   must(previous?.next !== null, "a page follows the last one of its ledger");
   must(!previous || (previous.shard === shard && previous.shards === shards), "its pages name different shards");
 
-  const history = kind === "history";
+  const history = kind === "history" || question.histories === true;
   const low = previous?.next ? binaryOf(previous.next) : asked.low;
   const high = next ? binaryOf(next) : asked.high;
   must(

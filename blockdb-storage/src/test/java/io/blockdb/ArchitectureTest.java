@@ -48,6 +48,7 @@ class ArchitectureTest {
             Map.entry("witness", List.of("base", "io", "proof")),
             Map.entry("manifest", List.of("base", "io")),
             Map.entry("compaction", List.of("base", "io", "sstable", "manifest")),
+            Map.entry("evidence", List.of("base", "proof", "anchors", "db", "service")),
             Map.entry("service", List.of("base", "proof", "access", "locks", "ledger", "db")),
             Map.entry(
                     "db",
@@ -74,6 +75,7 @@ class ArchitectureTest {
     /** For each package, the third-party packages that it may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
             "io", List.of("net.openhft..", "com.sun.nio.file.."),
+            "evidence", List.of("com.fasterxml.jackson.core.."),
             "input", List.of("com.fasterxml.jackson.core.."),
             "tls", List.of("javax.net.ssl.."),
             "proof", List.of("javax.security.auth.x500.."),

@@ -29,10 +29,12 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.proofs.AuditCommand;
 import io.blockdb.cli.proofs.CheckConsistencyCommand;
+import io.blockdb.cli.proofs.CheckEvidenceCommand;
 import io.blockdb.cli.proofs.CheckExportCommand;
 import io.blockdb.cli.proofs.CheckReceiptCommand;
 import io.blockdb.cli.proofs.CheckStateCommand;
 import io.blockdb.cli.proofs.CheckpointCommand;
+import io.blockdb.cli.proofs.EvidenceCommand;
 import io.blockdb.cli.proofs.KeyCommand;
 import io.blockdb.cli.proofs.ProveConsistencyCommand;
 import io.blockdb.cli.proofs.ReceiptCommand;
@@ -76,6 +78,8 @@ public final class CommandTree {
                         "receipt",
                         "check-receipt",
                         "check-state",
+                        "evidence",
+                        "check-evidence",
                         "checkpoint",
                         "key",
                         "prove-consistency",
@@ -188,6 +192,10 @@ public final class CommandTree {
                 return new HoldCommand();
             case "check-state":
                 return new CheckStateCommand();
+            case "evidence":
+                return new EvidenceCommand();
+            case "check-evidence":
+                return new CheckEvidenceCommand();
             case "check-receipt":
                 return new CheckReceiptCommand();
             case "check-consistency":

@@ -50,6 +50,7 @@ class ArchitectureTest {
                 "io.blockdb.input",
                 "io.blockdb.access",
                 "io.blockdb.anchors",
+                "io.blockdb.evidence",
                 "io.blockdb.proof",
                 "io.blockdb.base",
                 "io.blockdb.bucket",

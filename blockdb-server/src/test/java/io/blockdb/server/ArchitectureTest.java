@@ -93,6 +93,7 @@ class ArchitectureTest {
             "io.blockdb.anchors",
             "io.blockdb.base",
             "io.blockdb.bucket",
+            "io.blockdb.evidence",
             "io.blockdb.proof",
             "io.blockdb.service",
             "io.blockdb.tls",

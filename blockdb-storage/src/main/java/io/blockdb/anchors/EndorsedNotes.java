@@ -41,6 +41,17 @@ public final class EndorsedNotes {
         }
     }
 
+    /** The checkpoint with all cosignatures and the time stamp that it has. */
+    public static Checkpoint whole(Anchored anchored) throws IOException {
+        try {
+            return endorsed(
+                    anchored,
+                    new Wanted(true, !anchored.of(Acceptance.Kind.STAMP).isEmpty()));
+        } catch (MalformedException e) {
+            throw new IOException("a stored cosignature is damaged: " + e.getMessage(), e);
+        }
+    }
+
     private static Checkpoint endorsed(Anchored anchored, Wanted wanted) throws MalformedException {
         List<SignedNote.Line> lines = new ArrayList<>();
         if (wanted.witnessed()) {

@@ -1,6 +1,8 @@
 package io.blockdb.db;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.audit.Scrubber;
 import io.blockdb.db.audit.Verifier;
@@ -783,6 +785,17 @@ public final class BlockDb implements AutoCloseable {
     public Checkpoint cosign(Checkpoint signed) throws IOException {
         checkOpen();
         return provers.cosign(signed);
+    }
+
+    /**
+     * Signs the hash of a part of an evidence file, as an extension line of a checkpoint of this ledger.
+     *
+     * @hidden
+     */
+    @Internal
+    public Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
+        checkOpen();
+        return signing.seal(tree, contents);
     }
 
     // ---- Verifying

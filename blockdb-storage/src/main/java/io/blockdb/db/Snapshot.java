@@ -96,6 +96,16 @@ public final class Snapshot {
     }
 
     /**
+     * The sequences of all revisions of the keys in a range, also of deleted and expired keys. It stops at a limit.
+     *
+     * @hidden
+     */
+    @Internal
+    public List<Long> sequences(TableName table, KeyRange range, int limit) throws IOException {
+        return view.sequences(table, range, limit);
+    }
+
+    /**
      * Searches a table for entries with certain fields.
      *
      * @throws SearchLimitException if that takes too much time or memory

@@ -79,6 +79,31 @@ public final class Checkpoint {
         return sign(key, text(key.origin(), treeSize, root) + confirmation.line() + "\n", holder);
     }
 
+    /**
+     * Signs the same tree with the extension line of an evidence file, which has only a hash.
+     *
+     * @hidden
+     */
+    @Internal
+    public Checkpoint seal(Hash contents, VerifierKey key, KeyHolder holder) throws IOException {
+        return sign(key, sealText(contents), holder);
+    }
+
+    /**
+     * Whether this is what {@link #seal} makes of a checkpoint. It does not check the signature.
+     *
+     * @hidden
+     */
+    @Internal
+    public boolean isSealOf(Checkpoint sealed, Hash contents) {
+        return parsed.text().equals(sealed.sealText(contents))
+                && parsed.signatures().size() == 1;
+    }
+
+    private String sealText(Hash contents) {
+        return text(origin, treeSize(), root()) + "evidence " + contents + "\n";
+    }
+
     private static Checkpoint sign(VerifierKey key, String text, KeyHolder holder) throws IOException {
         byte[] signature = KeyHolder.signChecked(holder, key.publicKey(), text.getBytes(StandardCharsets.UTF_8));
         return written(text + "\n" + line(key, signature));

@@ -1,5 +1,7 @@
 package io.blockdb.proof;
 
+import io.blockdb.base.Hash;
+import io.blockdb.base.Internal;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -13,14 +15,17 @@ import org.jspecify.annotations.Nullable;
  * lenient features would have to be found and disabled in every release.
  *
  * <p>Threading: one thread.
+ *
+ * @hidden
  */
-final class JsonReader {
+@Internal
+public final class JsonReader {
     private static final int ESCAPED_DIGITS = 4;
 
     private final String text;
     private int at;
 
-    JsonReader(String text) {
+    public JsonReader(String text) {
         this.text = text;
     }
 
@@ -54,14 +59,14 @@ final class JsonReader {
     }
 
     /** Consumes the expected character, and any white space before it. */
-    void expect(char expected) throws MalformedException {
+    public void expect(char expected) throws MalformedException {
         if (!accept(expected)) {
             throw malformed("expected '" + expected + "'");
         }
     }
 
     /** Consumes the character if it is the next one after any white space. */
-    boolean accept(char expected) {
+    public boolean accept(char expected) {
         skipWhiteSpace();
         boolean there = at < text.length() && text.charAt(at) == expected;
         if (there) {
@@ -71,7 +76,7 @@ final class JsonReader {
     }
 
     /** Checks that only white space follows. */
-    void end() throws MalformedException {
+    public void end() throws MalformedException {
         skipWhiteSpace();
         if (at < text.length()) {
             throw malformed("unexpected data after the object");
@@ -79,7 +84,7 @@ final class JsonReader {
     }
 
     /** Reads a string and resolves its escapes. */
-    String string() throws MalformedException {
+    public String string() throws MalformedException {
         expect('"');
         StringBuilder string = new StringBuilder();
         for (char c; (c = next()) != '"'; ) {
@@ -127,17 +132,12 @@ final class JsonReader {
 
     /** Reads a string, or null for the literal null. */
     @Nullable
-    String stringOrNull() throws MalformedException {
-        skipWhiteSpace();
-        if (text.startsWith("null", at)) {
-            at += "null".length();
-            return null;
-        }
-        return string();
+    public String stringOrNull() throws MalformedException {
+        return acceptNull() ? null : string();
     }
 
     /** Reads a number from 0 to 2^53 - 1. */
-    long number() throws MalformedException {
+    public long number() throws MalformedException {
         skipWhiteSpace();
         int from = at;
         long number = 0;
@@ -157,7 +157,7 @@ final class JsonReader {
     }
 
     /** Consumes the character before a field, and the name of the field, which must be the expected one. */
-    JsonReader field(char before, String name) throws MalformedException {
+    public JsonReader field(char before, String name) throws MalformedException {
         expect(before);
         if (!string().equals(name)) {
             throw malformed("expected the field '" + name + "'");
@@ -166,8 +166,36 @@ final class JsonReader {
         return this;
     }
 
+    /** Reads a string of canonical base64. */
+    public byte[] bytes() throws MalformedException {
+        return CanonicalBase64.decode(string(), "a field");
+    }
+
+    /** Reads an array of hashes in base64. */
+    public List<Hash> hashes() throws MalformedException {
+        return Receipt.hashes(strings(), "a path");
+    }
+
+    /** Reads the number of a format's version, which must be the known one. */
+    public void version(String what, int known) throws MalformedException {
+        Receipt.checkVersion(what, number(), known);
+    }
+
+    /** Reads a receipt. */
+    public Receipt receipt() throws MalformedException {
+        return Receipt.read(this);
+    }
+
+    /** Consumes the literal null if it is next. */
+    public boolean acceptNull() {
+        skipWhiteSpace();
+        boolean there = text.startsWith("null", at);
+        at += there ? "null".length() : 0;
+        return there;
+    }
+
     /** Reads an array of strings. */
-    List<String> strings() throws MalformedException {
+    public List<String> strings() throws MalformedException {
         expect('[');
         List<String> strings = new ArrayList<>();
         if (!accept(']')) {

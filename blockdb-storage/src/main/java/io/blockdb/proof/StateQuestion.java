@@ -1,5 +1,6 @@
 package io.blockdb.proof;
 
+import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import java.util.Arrays;
 import java.util.OptionalLong;
@@ -25,6 +26,7 @@ public final class StateQuestion {
     }
 
     private final Kind kind;
+    private final boolean everyRevision;
     private final TableName table;
     private final byte[] key;
     private final byte @Nullable [] end;
@@ -36,6 +38,7 @@ public final class StateQuestion {
 
     private StateQuestion(
             Kind kind,
+            boolean everyRevision,
             TableName table,
             byte[] key,
             byte @Nullable [] end,
@@ -43,6 +46,7 @@ public final class StateQuestion {
             OptionalLong at,
             long atLeast) {
         this.kind = kind;
+        this.everyRevision = everyRevision;
         this.table = table;
         this.key = key;
         this.end = end;
@@ -59,7 +63,7 @@ public final class StateQuestion {
     }
 
     private static StateQuestion of(Kind kind, TableName table, byte[] key, byte @Nullable [] end) {
-        return new StateQuestion(kind, table, key, end, null, OptionalLong.empty(), 0);
+        return new StateQuestion(kind, kind == Kind.HISTORY, table, key, end, null, OptionalLong.empty(), 0);
     }
 
     /** Asks for the newest revision of a key. */
@@ -91,6 +95,26 @@ public final class StateQuestion {
         return of(Kind.RANGE, table, from, to);
     }
 
+    /**
+     * Asks for all revisions of all keys with a prefix. Only evidence files have this question; no route answers it.
+     *
+     * @hidden
+     */
+    @Internal
+    public static StateQuestion histories(TableName table, byte[] prefix) {
+        return new StateQuestion(Kind.PREFIX, true, table, prefix, null, null, OptionalLong.empty(), 0);
+    }
+
+    /**
+     * Whether older revisions belong to the answer too.
+     *
+     * @hidden
+     */
+    @Internal
+    public boolean wantsEveryRevision() {
+        return everyRevision;
+    }
+
     private static byte[] label(byte[] key) {
         if (key.length < 1 || key.length > EntryLeaf.KEY_LENGTH_MAX) {
             throw new IllegalArgumentException(
@@ -117,7 +141,8 @@ public final class StateQuestion {
 
     /** Asks about the state after this many blocks, which is a height plus one. */
     public StateQuestion at(long blocks) {
-        return new StateQuestion(kind, table, key, end, cursor, OptionalLong.of(checked(blocks)), atLeast);
+        return new StateQuestion(
+                kind, everyRevision, table, key, end, cursor, OptionalLong.of(checked(blocks)), atLeast);
     }
 
     /** The number of blocks that the question is about. Empty means all that the signers confirm. */
@@ -127,7 +152,7 @@ public final class StateQuestion {
 
     /** Refuses an answer about fewer blocks than these, such as one from before the caller's last write. */
     public StateQuestion atLeast(long blocks) {
-        return new StateQuestion(kind, table, key, end, cursor, at, checked(blocks));
+        return new StateQuestion(kind, everyRevision, table, key, end, cursor, at, checked(blocks));
     }
 
     /** The fewest blocks that an answer may be about. */
@@ -142,7 +167,7 @@ public final class StateQuestion {
      * @throws IllegalArgumentException if no page of this question can end there
      */
     public StateQuestion from(byte[] next) {
-        return new StateQuestion(kind, table, key, end, next, at, atLeast);
+        return new StateQuestion(kind, everyRevision, table, key, end, next, at, atLeast);
     }
 
     /** Whether a page of this question may end before this text. */
@@ -154,7 +179,7 @@ public final class StateQuestion {
     private boolean isCursor(byte[] next, byte[] after) {
         int label = StateTree.labelLength(next);
         return label > 0
-                && next.length == label + (kind == Kind.HISTORY ? StateTree.PLACE_LENGTH : 0)
+                && next.length == label + (everyRevision ? StateTree.PLACE_LENGTH : 0)
                 && Arrays.compareUnsigned(after, next) < 0
                 && Arrays.compareUnsigned(next, high) < 0;
     }

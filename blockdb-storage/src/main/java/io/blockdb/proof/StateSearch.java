@@ -63,7 +63,7 @@ public final class StateSearch {
         this.low = question.low();
         this.high = next == null ? question.high() : next;
         this.at = at;
-        this.history = question.kind() == StateQuestion.Kind.HISTORY;
+        this.history = question.wantsEveryRevision();
     }
 
     /** The entry hashes of the found records, by position. */

@@ -16,6 +16,10 @@ import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
 import io.blockdb.db.Stats;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceWriter;
+import io.blockdb.evidence.Selection;
+import io.blockdb.evidence.Sight;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
@@ -194,6 +198,23 @@ public final class EmbeddedDatabase implements Database, Replica {
             throw new StoreException(ErrorCode.CONFLICT, EndorsedNotes.missing(height, wanted));
         }
         return found;
+    }
+
+    /** An evidence file, with what a server's anchors have left in the data directory. */
+    public byte[] evidence(Path directory, Selection selection) throws IOException {
+        OneShard.refuse(db, "make an evidence file");
+        if (tables().stream().noneMatch(table -> table.name().equals(selection.table()))) {
+            throw new StoreException(ErrorCode.NOT_FOUND, "there is no table '" + selection.table() + "'");
+        }
+        if (db.provedTables().isProved(selection.table())) {
+            db.provedTables().build(selection.table(), (done, total) -> {});
+        }
+        Checkpoint head = db.checkpoint();
+        EvidencePage page = EvidencePage.current();
+        byte[] part = new EvidenceWriter(
+                        this, EvidenceWriter.Cosigners.NONE, selection, Sight.EVERYTHING, EvidenceWriter.BYTES_MAX)
+                .write(head, AnchorFiles.of(directory, head.origin().ledgerId()).newest(), page.hash());
+        return page.around(List.of(part));
     }
 
     @Override

@@ -14,6 +14,8 @@ import io.blockdb.tls.PemFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -48,14 +50,23 @@ final class DemandOptions {
 
     /** Prints a line for each witness and for the stamp. */
     static void text(Endorsement found, Output out) throws IOException {
+        for (String line : lines(found)) {
+            out.line("  " + line);
+        }
+    }
+
+    /** The lines of {@link #text}, without their indentation. */
+    static List<String> lines(Endorsement found) {
+        List<String> lines = new ArrayList<>();
         for (Cosignature each : found.cosignatures()) {
-            out.line("  Witness:   " + Text.printable(each.witness()) + ", at " + TableRows.time(micros(each.time())));
+            lines.add("Witness:   " + Text.printable(each.witness()) + ", at " + TableRows.time(micros(each.time())));
         }
         Instant stamped = found.stampedAt();
         if (stamped != null) {
-            out.line("  Stamp:     " + Text.printable(String.valueOf(found.authority())) + ", at "
+            lines.add("Stamp:     " + Text.printable(String.valueOf(found.authority())) + ", at "
                     + TableRows.time(micros(stamped)));
         }
+        return lines;
     }
 
     private static long micros(Instant time) {

@@ -24,22 +24,27 @@ final class ProofFile {
 
     /** Reads a file byte for byte; {@code -} is standard input. */
     static byte[] read(Session session, String file) throws IOException {
+        return read(session, file, LENGTH_MAX);
+    }
+
+    /** As {@link #read(Session, String)}, for a kind of proof that has at most this many bytes. */
+    static byte[] read(Session session, String file, int lengthMax) throws IOException {
         if (file.equals("-")) {
             if (session.shared() != null) {
                 throw new UsageException("in a session nothing can be read from standard input; name a file");
             }
-            return limited(session.streams().in(), "standard input");
+            return limited(session.streams().in(), "standard input", lengthMax);
         }
         // Buffered: on JDK 17 a FileInputStream asks a pipe for its length and fails.
         try (InputStream in = new BufferedInputStream(new FileInputStream(file))) {
-            return limited(in, file);
+            return limited(in, file, lengthMax);
         }
     }
 
-    private static byte[] limited(InputStream in, String what) throws IOException {
-        byte[] bytes = in.readNBytes(LENGTH_MAX + 1);
-        if (bytes.length > LENGTH_MAX) {
-            throw new IOException(what + " is not a proof: it is larger than " + Sizes.format(LENGTH_MAX));
+    private static byte[] limited(InputStream in, String what, int lengthMax) throws IOException {
+        byte[] bytes = in.readNBytes(lengthMax + 1);
+        if (bytes.length > lengthMax) {
+            throw new IOException(what + " is not a proof: it is larger than " + Sizes.format(lengthMax));
         }
         return bytes;
     }

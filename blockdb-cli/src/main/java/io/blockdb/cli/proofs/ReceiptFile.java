@@ -42,16 +42,20 @@ public final class ReceiptFile {
 
     /** Writes a receipt. The file gets its name only when it is complete and on disk. */
     public static void write(Path file, Receipt receipt) throws IOException {
-        byte[] json = (receipt.toJson() + "\n").getBytes(StandardCharsets.UTF_8);
+        write(file, (receipt.toJson() + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** As {@link #write(Path, Receipt)}, for another proof. */
+    static void write(Path file, byte[] proof) throws IOException {
         if (Files.exists(file) && !Files.isRegularFile(file)) { // a device or a pipe
-            Files.write(file, json);
+            Files.write(file, proof);
             return;
         }
         Path part = file.resolveSibling(
                 file.getFileName() + "." + ProcessHandle.current().pid() + ".part");
         try {
             try (FileOutputStream out = new FileOutputStream(part.toFile())) {
-                out.write(json);
+                out.write(proof);
                 out.getFD().sync();
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);

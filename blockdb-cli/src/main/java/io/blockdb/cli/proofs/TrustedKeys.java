@@ -58,6 +58,18 @@ public final class TrustedKeys {
         return trusting(signers, threshold, messages::note, Keyring::new);
     }
 
+    /** The signers of the options, and how many of them must have signed. */
+    record Signers(List<Signer> all, int threshold) {
+        Signers {
+            Keyring unused = new Keyring(all, threshold);
+        }
+    }
+
+    /** Like {@link #keyring}, for a check that also needs each key by itself. */
+    Signers signers(Messages messages) {
+        return trusting(signers, threshold, messages::note, Signers::new);
+    }
+
     /**
      * Parses verifier keys. Each element is some keys, or the name of a file with them.
      *

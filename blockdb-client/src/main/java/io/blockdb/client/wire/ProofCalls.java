@@ -86,6 +86,15 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return signed(request.with("cursor", question.cursor()), StateProof::parse);
     }
 
+    /** The evidence file of one key, or of all keys with a prefix. */
+    public static Call<byte[]> evidence(TableName table, boolean oneKey, byte[] key) {
+        Request request = Request.get("/api/v1/evidence")
+                .with("encoding", "base64")
+                .with("table", table)
+                .with(oneKey ? "key" : "prefix", key);
+        return Call.of(request.accepting("text/html, application/problem+json").slow(), Answer::body);
+    }
+
     /** The bundle of a transaction. */
     public Call<Bundle> bundle(String transaction) {
         return signed(Request.get("/api/v1/tx").segment(transaction).segment("receipt"), Bundle::parse);

@@ -78,10 +78,8 @@ final class LedgerProver implements Prover {
 
     /** @param beforeReading runs after the wait for a root, and before the page takes memory */
     StateProof state(StateRequest request, Runnable beforeReading) throws IOException {
-        BlockDb db = catchesUp ? current() : node.database();
-        if (shards != null && finishParts(shards.all(), db, request.table())) {
-            db = current();
-        }
+        awaitEntries(request.table());
+        BlockDb db = node.database();
         StateProof proof = db.provedTables().prove(request.question(), request.limit(), beforeReading);
         if (!request.cosigned()) {
             return proof;
@@ -92,6 +90,14 @@ final class LedgerProver implements Prover {
                     db.receipt(proof.receipt().sequence(), all), proof.next(), proof.runs(), proof.entries());
         } catch (MalformedException e) {
             throw new IllegalStateException("a checkpoint that was just signed cannot be parsed", e);
+        }
+    }
+
+    /** Waits until the acknowledged writes to a table are entries of this replica. */
+    void awaitEntries(TableName table) throws IOException {
+        BlockDb db = catchesUp ? current() : node.database();
+        if (shards != null && finishParts(shards.all(), db, table)) {
+            Task.await(node.awaitCurrent(Consistency.LINEARIZABLE, 0));
         }
     }
 

@@ -48,12 +48,14 @@ public final class Proofs {
 
     private final Node node;
     private final Endorsements endorsements;
+    private final EvidenceFiles evidence;
     private final NodeShards.@Nullable Offered<Prover> provers;
 
     Proofs(Node node, Anchors anchors) {
         NodeShards shards = node.shards();
         this.node = node;
         this.endorsements = new Endorsements(node, anchors);
+        this.evidence = new EvidenceFiles(node, anchors);
         this.provers = shards == null
                 ? null
                 : shards.offer(Prover.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), shards, true));
@@ -62,6 +64,11 @@ public final class Proofs {
     /** Adds cosignatures and time stamps to these proofs. */
     public Endorsements endorsements() {
         return endorsements;
+    }
+
+    /** Puts these proofs into evidence files. */
+    public EvidenceFiles evidence() {
+        return evidence;
     }
 
     private BlockDb database(Target target) throws IOException {

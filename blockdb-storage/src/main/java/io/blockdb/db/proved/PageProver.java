@@ -64,7 +64,7 @@ record PageProver(Forest forest, Receipt receipt, Checkpoint checkpoint, long bl
     }
 
     private static byte[] cursorAt(StateQuestion question, byte[] position) {
-        return question.kind() == StateQuestion.Kind.HISTORY ? position : StateTree.labelOf(position);
+        return question.wantsEveryRevision() ? position : StateTree.labelOf(position);
     }
 
     /** Where the next page begins, or null if this is the last one. */

@@ -284,6 +284,14 @@ final class Checkpointer {
         return Checkpoint.sign(chosen.key().key(), tree.treeSize(), tree.root(), confirmation, chosen.holder());
     }
 
+    /** Signs the hash of a part of an evidence file, with a checkpoint of this ledger. The anchor never gets that line. */
+    Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
+        requireExtends(tree);
+        Checkpoint known = covering(tree.treeSize());
+        KeyChoice.Chosen chosen = KeyChoice.choose(files, keysToSign(), known);
+        return tree.seal(contents, chosen.key().key(), chosen.holder());
+    }
+
     /** Signs exactly the first blocks, which have this root. */
     Checkpoint checkpointOf(long blocks, Hash root) throws IOException {
         Checkpoint known = covering(blocks);

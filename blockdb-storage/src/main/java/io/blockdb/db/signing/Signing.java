@@ -1,6 +1,7 @@
 package io.blockdb.db.signing;
 
 import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.CheckpointPendingException;
@@ -232,6 +233,15 @@ public final class Signing {
     public Checkpoint confirm(StateConfirmation confirmation, long blocks) throws IOException {
         requireReplication();
         return checkpointer.confirm(confirmation, blocks);
+    }
+
+    /** As {@code BlockDb.seal}. */
+    public Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
+        requireReplication();
+        if (options.readOnly()) {
+            throw new CannotSignException("an evidence file needs a new signature: open the database for writing");
+        }
+        return checkpointer.seal(tree, contents);
     }
 
     /** Reads the entries for one proof of state. */

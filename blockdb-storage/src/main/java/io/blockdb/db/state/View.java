@@ -260,6 +260,28 @@ public final class View {
         return new HistoryPage(revisions, next);
     }
 
+    /** As {@code Snapshot.sequences}. */
+    public List<Long> sequences(TableName table, KeyRange range, int limit) throws IOException {
+        checkServed(table);
+        state.index().checkReadable();
+        checkComplete();
+        byte[] from = range.from();
+        List<Long> found = new ArrayList<>();
+        try (EntryCursor cursor = state.index().cursor(table)) {
+            boolean there = from == null || from.length == 0 ? cursor.first() : cursor.seek(from, Long.MAX_VALUE);
+            for (; there && found.size() < limit; there = cursor.next()) {
+                int offset = cursor.keyOffset();
+                if (!range.contains(Arrays.copyOfRange(cursor.keyArray(), offset, offset + cursor.keyLength()))) {
+                    break;
+                }
+                if (cursor.sequence() < entries) {
+                    found.add(cursor.sequence());
+                }
+            }
+        }
+        return found;
+    }
+
     public static boolean isAt(EntryCursor cursor, byte[] key) {
         return Arrays.equals(
                 cursor.keyArray(), cursor.keyOffset(), cursor.keyOffset() + cursor.keyLength(), key, 0, key.length);

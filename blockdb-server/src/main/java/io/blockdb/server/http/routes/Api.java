@@ -96,6 +96,7 @@ public record Api(
                         new AnchorResource(targets, monitoring.anchors()).routes(),
                         new HoldResource(targets, reading).routes(),
                         new StateResource(targets, reading, ledgers.proofs()).routes(),
+                        new EvidenceResource(reading, ledgers.proofs().evidence()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),

@@ -1,62 +1,45 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.SinglePage;
 import io.blockdb.server.http.WebFile;
+import io.javalin.http.Context;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
- * Builds the page that checks receipts. Everything is in one file, so that people can save it and use it without a
- * server. Its policy allows exactly its own script and style, by their hashes, and no connection at all. The file
- * contains that policy too, so it also holds for a saved copy.
+ * The page that checks evidence files and receipts. Everything is in one file, so that people can save it and use it
+ * without a server. It is joined at the first request, so that a server starts sooner.
  */
 final class CheckPage {
-    private static final List<String> STYLES = List.of("docs/base.css", "docs/proof.css", "docs/check.css");
+    private static final String PAGES = "/io/blockdb/server/http/";
 
-    /** In an order in which each script uses only those before it. */
-    private static final List<String> SCRIPTS = List.of(
-            "docs/element.js",
-            "console/client/verifier/refused.js",
-            "console/client/verifier/bytes.js",
-            "console/client/verifier/json.js",
-            "console/client/verifier/tree.js",
-            "console/client/verifier/checkpoint.js",
-            "console/client/verifier/receipt.js",
-            "console/client/verifier/bundle.js",
-            "console/client/verifier/saved.js",
-            "docs/proof.js",
-            "docs/check.js");
+    private static final List<String> STYLES = List.of(
+            PAGES + "docs/base.css",
+            PAGES + "console/frame.css",
+            PAGES + "console/parts.css",
+            SinglePage.OWN + "report.css",
+            PAGES + "check/check.css");
 
-    /** What connects modules. The parts of one script need no connection. */
-    private static final Pattern CONNECTIONS = Pattern.compile("(?m)^(import [^;]*;\n|export )");
-
-    private static final String HEAD = "<!-- head -->";
+    private static final WebFile FILE = build();
 
     private CheckPage() {}
 
-    static WebFile build() {
-        String style = joined(STYLES);
-        String script = CONNECTIONS.matcher(joined(SCRIPTS)).replaceAll("");
-        // frame-ancestors is valid only in a header.
-        String policy = "default-src 'none'; script-src " + hash(script) + "; style-src " + hash(style)
-                + "; img-src data:; base-uri 'none'; form-action 'none'";
+    static void answer(Context ctx) {
+        FILE.answer(ctx);
+    }
+
+    private static WebFile build() {
+        SinglePage page = SinglePage.of(PAGES + "check/check.html", STYLES, PAGES + "check/check.js");
         byte[] icon = WebFile.text("docs/icon.svg").getBytes(StandardCharsets.UTF_8);
-        String head = "<meta http-equiv=\"Content-Security-Policy\" content=\"" + policy + "\" />\n"
-                + "    <link rel=\"icon\" href=\"data:image/svg+xml;base64,"
-                + Base64.getEncoder().encodeToString(icon) + "\" />\n"
-                + "    <style>" + style + "</style>\n"
-                + "    <script type=\"module\">" + script + "</script>";
-        String page = WebFile.text("docs/check.html").replace(HEAD, head);
-        return WebFile.of(page.getBytes(StandardCharsets.UTF_8), WebFile.HTML, policy + "; frame-ancestors 'none'");
-    }
-
-    private static String joined(List<String> names) {
-        return String.join("\n", names.stream().map(WebFile::text).toList());
-    }
-
-    private static String hash(String text) {
-        return "'sha256-" + Base64.getEncoder().encodeToString(WebFile.sha256(text.getBytes(StandardCharsets.UTF_8)))
-                + "'";
+        String html = page.html()
+                .replace("\"{hash}\"", "\"" + EvidencePage.current().hash() + "\"")
+                .replace(
+                        "\"{icon}\"",
+                        "\"data:image/svg+xml;base64," + Base64.getEncoder().encodeToString(icon) + "\"");
+        // frame-ancestors is valid only in a header.
+        return WebFile.of(
+                html.getBytes(StandardCharsets.UTF_8), WebFile.HTML, page.policy() + "; frame-ancestors 'none'");
     }
 }

@@ -1,0 +1,121 @@
+package io.blockdb.cli.proofs;
+
+import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.EmbeddedDatabase;
+import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.Encoding;
+import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.cli.output.Sizes;
+import io.blockdb.cli.output.Text;
+import io.blockdb.cli.output.UsageException;
+import io.blockdb.cli.remote.RemoteDatabase;
+import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.evidence.Evidence;
+import io.blockdb.evidence.EvidenceChecker;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.Selection;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code evidence}: writes one HTML file with records, their histories and their proofs. */
+@Command(
+        name = "evidence",
+        description = "Write a report of records and their histories that checks itself.",
+        footer = {
+            "",
+            "The HTML file has the records, every revision, the proofs, the anchors and a verifier. It opens",
+            "offline. Give a KEY, a --prefix, or only a --table. Of a proved table it also proves that nothing",
+            "is missing. It holds up to 16 MiB. 'check-evidence' checks it with a key from elsewhere. The file",
+            "needs a new signature, so a directory is opened for writing; while a server has it, use --url.",
+            "",
+            "Examples:",
+            "  blockdb-cli evidence invoice-17 --output invoice-17.html",
+            "  blockdb-cli evidence --table payments --prefix 2026-03/ --output march.html"
+        })
+public final class EvidenceCommand extends BaseCommand {
+    @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "The key of one record.")
+    private @Nullable String key;
+
+    @Option(names = "--prefix", paramLabel = "TEXT", description = "All records whose keys begin with this.")
+    private @Nullable String prefix;
+
+    @Option(
+            names = "--key-encoding",
+            paramLabel = "ENCODING",
+            description = "How KEY and --prefix are written: text (default), base64 or hex.")
+    private @Nullable Encoding encoding;
+
+    @Mixin
+    private TableOption table;
+
+    @Option(
+            names = "--output",
+            required = true,
+            paramLabel = "FILE",
+            description = "The file to write. An existing one is replaced.")
+    private Path file;
+
+    @Override
+    public Integer call() throws IOException {
+        Selection selection = selection();
+        ReceiptFile.check("--output", file);
+        DatabaseSource source = database();
+        byte[] bytes = source.signing(db -> {
+            if (db instanceof RemoteDatabase server) {
+                return server.ask(ProofCalls.evidence(selection.table(), selection.oneKey(), selection.key()));
+            }
+            if (db instanceof EmbeddedDatabase embedded) {
+                return embedded.evidence(Objects.requireNonNull(source.directory()), selection);
+            }
+            throw new UsageException("evidence does not work in a transaction: commit or roll back first");
+        });
+        EvidenceRows made = new EvidenceRows(checked(bytes, selection));
+        ReceiptFile.write(file, bytes);
+        out().line("Wrote " + Text.printable(file.toString()) + " (" + Sizes.format(bytes.length) + "): "
+                + made.contents());
+        for (String line : made.details()) {
+            out().line("  " + line);
+        }
+        return ExitCode.DONE;
+    }
+
+    private Selection selection() {
+        if (key != null && prefix != null) {
+            throw new UsageException("KEY cannot be combined with --prefix");
+        }
+        if (key == null && prefix == null && !table.given()) {
+            throw new UsageException("evidence needs a KEY, --prefix or --table");
+        }
+        Encoding given = encoding == null ? Encoding.TEXT : encoding;
+        byte[] bytes = key != null ? given.decode("KEY", key) : given.decode("--prefix", prefix == null ? "" : prefix);
+        try {
+            return new Selection(table.toRead(), key != null, bytes);
+        } catch (IllegalArgumentException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Nobody should learn in court that the file was broken from the start. */
+    private static Evidence checked(byte[] bytes, Selection selection) throws IOException {
+        try {
+            EvidencePage.Opened opened = EvidencePage.open(bytes);
+            Evidence evidence = EvidenceChecker.checkWithOwnKeys(opened.data());
+            if (!evidence.selection().isSame(selection)
+                    || !opened.page().equals(evidence.parts().get(0).beginning().page())) {
+                throw new IOException("the answer is not the evidence file that was asked for; nothing was written");
+            }
+            return evidence;
+        } catch (MalformedException | ProofException e) {
+            throw new IOException("the evidence is not valid, so nothing was written: " + e.getMessage(), e);
+        }
+    }
+}

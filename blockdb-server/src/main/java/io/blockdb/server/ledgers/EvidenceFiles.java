@@ -1,0 +1,114 @@
+package io.blockdb.server.ledgers;
+
+import io.blockdb.anchors.Anchored;
+import io.blockdb.base.Hash;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceWriter;
+import io.blockdb.evidence.Selection;
+import io.blockdb.evidence.Sight;
+import io.blockdb.server.anchors.Anchors;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.security.Caller;
+import io.blockdb.server.security.ForbiddenException;
+import io.blockdb.server.security.Guard;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes evidence files. A member that holds a ledger writes and seals its part.
+ *
+ * <p>Threading: any thread. Calls block.
+ */
+public final class EvidenceFiles {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final long TURN_SECONDS = 20;
+
+    private final Node node;
+    private final Anchors anchors;
+    private final NodeShards.@Nullable Offered<PartWriter> holders;
+
+    /** A part is in memory several times while it is written, also for another member. So one is written at a time. */
+    private final Semaphore turn = new Semaphore(1, true);
+
+    /** What a member offers for each ledger that it holds. The member that asks checks the rights. */
+    public interface PartWriter {
+        /** As {@link EvidenceWriter#write}, with every write that the ledger has acknowledged. */
+        byte[] part(Selection selection, Sight sight, String page, int bytesMax) throws IOException;
+    }
+
+    EvidenceFiles(Node node, Anchors anchors) {
+        NodeShards shards = node.shards();
+        this.node = node;
+        this.anchors = anchors;
+        this.holders = shards == null ? null : shards.offer(PartWriter.class, PATIENCE, this::local);
+    }
+
+    /** The file with as much as the caller may see. */
+    public byte[] make(Guard guard, Selection selection) throws IOException {
+        Sight sight = sight(guard.now(), selection);
+        EvidencePage page = EvidencePage.current();
+        String hash = page.hash().toString();
+        int only = selection.oneKey() ? guard.store().shardOf(selection.table(), selection.key()) : -1;
+        List<byte[]> parts = new ArrayList<>();
+        for (int shard = 0; shard < guard.store().ledgers().size(); shard++) {
+            if (only < 0 || only == shard) {
+                int left = EvidenceWriter.BYTES_MAX
+                        - parts.stream().mapToInt(part -> part.length).sum();
+                parts.add(
+                        holders == null
+                                ? local(0).part(selection, sight, hash, left)
+                                : holders.service().call(shard, holder -> holder.part(selection, sight, hash, left)));
+            }
+        }
+        if (!sight.equals(sight(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), selection))) {
+            throw new ForbiddenException("your rights have changed while the file was made: ask again");
+        }
+        return page.around(parts);
+    }
+
+    /** An auditor who may not read the table gets the file without values. */
+    public static Sight sight(Caller caller, Selection selection) {
+        if (!caller.mayAudit()) {
+            caller.requireRead(selection.table());
+        }
+        return new Sight(caller.mayRead(selection.table()), caller.mayAudit(), caller.id());
+    }
+
+    private PartWriter local(int shard) {
+        return (selection, sight, page, bytesMax) -> {
+            awaitTurn();
+            try {
+                Node ledger = node.ledger(shard);
+                List<Anchored> anchored = anchors.newest(shard);
+                new LedgerProver(ledger, node.shards(), true).awaitEntries(selection.table());
+                return new EvidenceWriter(ledger, ledger::cosigned, selection, sight, bytesMax)
+                        .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page));
+            } finally {
+                turn.release();
+            }
+        };
+    }
+
+    private void awaitTurn() throws InterruptedIOException {
+        try {
+            if (!turn.tryAcquire(TURN_SECONDS, TimeUnit.SECONDS)) {
+                throw new StoreException(
+                        ErrorCode.BUSY, "other evidence files are being made: repeat the request later");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("the server is stopping");
+        }
+    }
+}

@@ -1,0 +1,99 @@
+package io.blockdb.evidence;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Hash;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.VerifierKey;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the data of an evidence file proves.
+ *
+ * @param selection the records that it is about
+ * @param parts one for each ledger, in the order of the shards
+ */
+public record Evidence(Selection selection, List<Part> parts) {
+    private static final int FINGERPRINT_BYTES = 16;
+
+    /**
+     * What one ledger contributes.
+     *
+     * @param beginning its first line
+     * @param revisions in the order of the ledger
+     * @param names the names of authors by their ids. Only the seal vouches for them
+     * @param complete whether proofs of state show that no revision is missing. Otherwise only the seal says so
+     * @param anchors checkpoints that the ledger continues
+     * @param sealedBy the key that has signed all of the part
+     */
+    public record Part(
+            Beginning beginning,
+            List<Revision> revisions,
+            Map<String, String> names,
+            boolean complete,
+            List<Anchor> anchors,
+            VerifierKey sealedBy) {}
+
+    /**
+     * The first line of a part.
+     *
+     * @param selection the records that it is about
+     * @param shard the number of its ledger
+     * @param shards how many ledgers there are
+     * @param values whether it shows values
+     * @param made when it was made, by its maker's clock
+     * @param page the hash of the page that its maker has put around it
+     * @param keys the keys of the ledger, as the part names them
+     * @param head it shows the state after the blocks of this checkpoint
+     */
+    public record Beginning(
+            Selection selection,
+            int shard,
+            int shards,
+            boolean values,
+            long made,
+            Hash page,
+            List<VerifierKey> keys,
+            Checkpoint head) {}
+
+    /**
+     * One write of a record.
+     *
+     * @param entry the write
+     * @param erasure the entry that has erased its value; null if there is none, or the file does not show it
+     */
+    public record Revision(ProvedEntry entry, @Nullable ProvedEntry erasure) {}
+
+    /**
+     * A checkpoint that was given to others.
+     *
+     * @param checkpoint with its cosignatures and its time stamp, which are not checked yet
+     * @param accepted when each anchor has accepted it, by name. Only the seal vouches for that
+     */
+    public record Anchor(Checkpoint checkpoint, Map<String, Long> accepted) {}
+
+    /** Whether it is proved that nothing is missing. */
+    public boolean complete() {
+        return parts.stream().allMatch(Part::complete);
+    }
+
+    /** The revisions of all parts by key, and for each key the oldest first. */
+    public List<Revision> revisions() {
+        return parts.stream()
+                .flatMap(part -> part.revisions().stream())
+                .sorted(Comparator.comparing(revision -> revision.entry().key(), Arrays::compareUnsigned))
+                .toList();
+    }
+
+    /** The first 16 bytes of the SHA-256 of a verifier key's text, in groups of four hex digits. */
+    public static String fingerprint(VerifierKey key) {
+        byte[] hash = Lines.sha256().digest(key.toString().getBytes(UTF_8));
+        return HexFormat.of().formatHex(hash, 0, FINGERPRINT_BYTES).replaceAll("....(?=.)", "$0 ");
+    }
+}

@@ -1,0 +1,81 @@
+package io.blockdb.evidence;
+
+import static io.blockdb.evidence.PartChecker.require;
+
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.Signer;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+
+/**
+ * Checks the data of an evidence file with only the verifier keys, as docs/evidence.md specifies. No I/O, no clock.
+ *
+ * <p>Threading: any thread.
+ */
+public final class EvidenceChecker {
+    private EvidenceChecker() {}
+
+    /**
+     * Checks the data with trusted keys.
+     *
+     * @param threshold how many signers must have signed the checkpoints. A seal has one signature
+     * @throws MalformedException if the data is in a newer format
+     * @throws ProofException if it is not valid
+     */
+    public static Evidence check(String data, List<Signer> signers, int threshold)
+            throws MalformedException, ProofException {
+        Keyring keyring = new Keyring(signers, threshold);
+        List<Evidence.Part> parts = new ArrayList<>();
+        try {
+            for (Iterator<String> lines = data.lines().iterator(); lines.hasNext(); ) {
+                parts.add(new PartChecker(lines, signers, keyring).check());
+            }
+        } catch (MalformedException e) {
+            throw tooNewOrInvalid(e);
+        }
+        require(!parts.isEmpty(), "the file has no data");
+        Evidence.Beginning first = parts.get(0).beginning();
+        int needed = first.selection().oneKey() ? 1 : first.shards();
+        require(parts.size() == needed, "the file has the records of " + parts.size() + " ledgers, not " + needed);
+        for (int i = 0; i < parts.size(); i++) {
+            Evidence.Beginning other = parts.get(i).beginning();
+            require(
+                    other.selection().isSame(first.selection())
+                            && other.shards() == first.shards()
+                            && other.values() == first.values()
+                            && other.page().equals(first.page())
+                            && (first.selection().oneKey() || other.shard() == i),
+                    "the parts of the file do not belong together");
+        }
+        long ledgers = parts.stream()
+                .map(part -> part.beginning().head().origin().ledgerId())
+                .distinct()
+                .count();
+        require(ledgers == needed, "the parts of the file do not belong together");
+        return new Evidence(first.selection(), parts);
+    }
+
+    /** Checks the data with the keys that it names itself. That finds damage, but no forgery. */
+    public static Evidence checkWithOwnKeys(String data) throws MalformedException, ProofException {
+        List<Signer> signers = new ArrayList<>();
+        try {
+            for (String line : data.lines().filter(PartChecker::isBeginning).toList()) {
+                signers.add(new Signer(PartChecker.beginning(line).keys()));
+            }
+            return check(data, signers, 1);
+        } catch (IllegalArgumentException e) {
+            throw new ProofException(ProofException.Step.FORM, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** A line that cannot be parsed was changed after it was sealed. */
+    private static ProofException tooNewOrInvalid(MalformedException problem) throws MalformedException {
+        if (problem.isTooNew()) {
+            throw problem;
+        }
+        return new ProofException(ProofException.Step.FORM, "the data was changed: " + problem.getMessage());
+    }
+}

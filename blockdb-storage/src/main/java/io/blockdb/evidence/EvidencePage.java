@@ -1,0 +1,91 @@
+package io.blockdb.evidence;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Hash;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * The HTML around the data of an evidence file. It is the same for all files of a release, so its hash tells whether
+ * somebody has changed it.
+ *
+ * <p>Threading: any thread.
+ */
+public final class EvidencePage {
+    /** The most bytes of a file: its data, its page, and what a mail program may add. */
+    public static final int FILE_BYTES_MAX = EvidenceWriter.BYTES_MAX + (2 << 20);
+
+    private static final String OPENING = "<script id=\"evidence\" type=\"application/x-ndjson\">\n";
+    private static final String CLOSING = "</script>";
+
+    private final byte[] before;
+    private final byte[] after;
+    private final Hash hash;
+
+    /**
+     * A file, taken apart. Nothing of it is checked.
+     *
+     * @param data its data block
+     * @param page the hash of all the rest
+     */
+    public record Opened(String data, Hash page) {}
+
+    private static final class Current {
+        static final EvidencePage PAGE = new EvidencePage();
+    }
+
+    private EvidencePage() {
+        String page = SinglePage.of(
+                        SinglePage.OWN + "page.html",
+                        List.of(SinglePage.OWN + "page.css", SinglePage.OWN + "report.css"),
+                        SinglePage.OWN + "page.js")
+                .html();
+        int data = page.indexOf(OPENING) + OPENING.length();
+        this.before = page.substring(0, data).getBytes(UTF_8);
+        this.after = page.substring(data).getBytes(UTF_8);
+        this.hash = Hash.of(Lines.sha256().digest(page.getBytes(UTF_8)));
+    }
+
+    /** The page that this release writes. */
+    public static EvidencePage current() {
+        return Current.PAGE;
+    }
+
+    /** The SHA-256 of the page with an empty data block. */
+    public Hash hash() {
+        return hash;
+    }
+
+    /** The file with these parts. */
+    public byte[] around(List<byte[]> parts) {
+        ByteBuffer file = ByteBuffer.allocate(
+                before.length + parts.stream().mapToInt(part -> part.length).sum() + after.length);
+        file.put(before);
+        parts.forEach(file::put);
+        return file.put(after).array();
+    }
+
+    /**
+     * Takes a file apart without parsing HTML. Like a browser, it ignores a byte-order mark and the kind of line ends.
+     *
+     * @throws MalformedException if it is no evidence file, or breaks off
+     * @throws ProofException if it has two data blocks
+     */
+    public static Opened open(byte[] file) throws MalformedException, ProofException {
+        String text = new String(file, ISO_8859_1).replace("\r\n", "\n");
+        int opening = text.indexOf(OPENING);
+        int end = opening < 0 ? -1 : text.indexOf(CLOSING, opening);
+        if (end < 0) {
+            throw new MalformedException("it has no whole data block");
+        }
+        int data = opening + OPENING.length();
+        PartChecker.require(text.indexOf(OPENING, data) < 0, "the file has two data blocks");
+        int mark = text.startsWith("\u00ef\u00bb\u00bf") ? 3 : 0;
+        byte[] page = (text.substring(mark, data) + text.substring(end)).getBytes(ISO_8859_1);
+        return new Opened(text.substring(data, end), Hash.of(Lines.sha256().digest(page)));
+    }
+}

@@ -1,0 +1,255 @@
+package io.blockdb.evidence;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.anchors.Acceptance;
+import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.EndorsedNotes;
+import io.blockdb.base.Hash;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.ProvedTables;
+import io.blockdb.db.Snapshot;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.service.Entry;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Replica;
+import io.blockdb.service.StoreException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes what one ledger contributes to an evidence file: its <i>part</i>. docs/evidence.md has the format.
+ *
+ * <p>Threading: one thread. An instance writes one part.
+ */
+public final class EvidenceWriter {
+    /** The most bytes of all parts of a file. A browser checks that much within seconds, and a small heap holds it. */
+    public static final int BYTES_MAX = 16 << 20;
+
+    static final int VERSION = 1;
+    static final TableName ERASURES = TableName.of("_erasures");
+
+    /** No line of a revision is shorter. */
+    private static final int REVISION_BYTES_MIN = 600;
+
+    /** A longer value stays in base64, because escapes could make it six times as long. */
+    private static final int TEXT_BYTES_MAX = 64 << 10;
+
+    private final Replica replica;
+    private final BlockDb db;
+    private final Cosigners cosigners;
+    private final Selection selection;
+    private final Sight sight;
+    private final int bytesMax;
+    private final Lines lines;
+    private final Set<String> authors = new TreeSet<>();
+
+    /** The other members of a cluster. */
+    @FunctionalInterface
+    public interface Cosigners {
+        /** Those of a database that is alone. */
+        Cosigners NONE = own -> own;
+
+        /** Adds their signatures to a checkpoint. */
+        Checkpoint cosigned(Checkpoint own) throws IOException;
+    }
+
+    /** @param bytesMax what is left of {@link #BYTES_MAX} */
+    public EvidenceWriter(Replica replica, Cosigners cosigners, Selection selection, Sight sight, int bytesMax)
+            throws IOException {
+        this.replica = replica;
+        this.db = replica.database();
+        this.cosigners = cosigners;
+        this.selection = selection;
+        this.sight = sight;
+        this.bytesMax = bytesMax;
+        this.lines = new Lines(bytesMax);
+    }
+
+    /**
+     * Returns the part.
+     *
+     * @param head the part shows the state after the blocks of this checkpoint
+     * @param anchors what the anchors had accepted before that was signed
+     * @param page the {@link EvidencePage#hash} of the page that will contain the part
+     * @throws StoreException if the part is too large, or an anchor contradicts the ledger
+     */
+    public byte[] write(Checkpoint head, List<Anchored> anchors, Hash page) throws IOException {
+        Snapshot state = db.snapshotAt(head.treeSize() - 1);
+        int most = bytesMax / REVISION_BYTES_MIN;
+        List<Long> sequences = state.sequences(selection.table(), selection.range(), most + 1);
+        if (sequences.size() > most) {
+            throw Lines.tooLarge();
+        }
+        beginning(head, page);
+        for (long sequence : sequences.stream().sorted().toList()) {
+            revision(db.receipt(sequence, head), state, head);
+        }
+        names();
+        if (state.isProved(selection.table())) {
+            completeness(head);
+        }
+        for (Anchored anchored : anchors) {
+            anchor(anchored, head);
+        }
+        String seal = db.seal(head, lines.hash()).note();
+        lines.add(json -> json.writeStringField("seal", seal));
+        return lines.bytes();
+    }
+
+    private void beginning(Checkpoint head, Hash page) throws IOException {
+        ShardLayout layout = db.shard().layout();
+        lines.add(json -> {
+            json.writeNumberField("evidence", VERSION);
+            json.writeStringField("table", selection.table().toString());
+            json.writeStringField("kind", selection.oneKey() ? "key" : "prefix");
+            json.writeStringField("key", base64(selection.key()));
+            json.writeNumberField(
+                    "shard", layout == null ? 0 : layout.shardOf(head.origin().ledgerId()));
+            json.writeNumberField("shards", layout == null ? 1 : layout.count());
+            json.writeStringField("values", sight.values() ? "shown" : "withheld");
+            json.writeNumberField("made", db.snapshot().timeMicros());
+            json.writeStringField("page", page.toString());
+            json.writeArrayFieldStart("keys");
+            for (LedgerKey key : db.keys()) {
+                json.writeString(key.key().toString());
+            }
+            json.writeEndArray();
+            json.writeStringField("checkpoint", head.note());
+        });
+    }
+
+    /** Key and value are written as text where they are text, so that the file can be read and searched without a program. */
+    private void revision(Receipt whole, Snapshot state, Checkpoint head) throws IOException {
+        Receipt receipt = sight.values() ? whole : whole.withheld();
+        byte[] value = receipt.value();
+        byte[] salt = receipt.salt();
+        String text = value == null || value.length > TEXT_BYTES_MAX ? null : textOf(value);
+        long erasedBy = whole.value() == null && sight.audits()
+                ? state.newestSequence(ERASURES, erasureKey(receipt.sequence()))
+                : -1;
+        Receipt erasure = erasedBy < 0 ? null : db.receipt(erasedBy, head);
+        authors.add(authorOf(receipt));
+        if (erasure != null) {
+            authors.add(authorOf(erasure));
+        }
+        lines.add(json -> {
+            json.writeStringField("record", textOf(receipt.key()));
+            json.writeStringField("text", text);
+            json.writeStringField("salt", text == null || salt == null ? null : base64(salt));
+            json.writeFieldName("receipt");
+            json.writeRawValue((text == null ? receipt : receipt.withheld()).toJson());
+            json.writeFieldName("erasure");
+            json.writeRawValue(erasure == null ? "null" : erasure.toJson());
+        });
+    }
+
+    static byte[] erasureKey(long sequence) {
+        return ByteBuffer.allocate(Long.BYTES).putLong(sequence).array();
+    }
+
+    private static String authorOf(Receipt receipt) throws IOException {
+        try {
+            return EntryLeaf.parse(receipt.entry(), 0, receipt.entry().length).author();
+        } catch (MalformedException e) {
+            throw new IOException("entry " + receipt.sequence() + " is invalid: " + e.getMessage(), e);
+        }
+    }
+
+    /** The text of UTF-8, or null if the bytes are none. */
+    private static @Nullable String textOf(byte[] bytes) {
+        String text = new String(bytes, UTF_8);
+        return Arrays.equals(text.getBytes(UTF_8), bytes) ? text : null;
+    }
+
+    private void names() throws IOException {
+        for (String id : authors) {
+            String name = sight.audits() || id.equals(sight.principal())
+                    ? Entry.Author.of(id, replica).name()
+                    : null;
+            if (name != null) {
+                lines.add(json -> {
+                    json.writeStringField("author", id);
+                    json.writeStringField("name", name);
+                });
+            }
+        }
+    }
+
+    /** The root may be written after the head. So each page comes with the proof that its checkpoint continues the head. */
+    private void completeness(Checkpoint head) throws IOException {
+        for (StateQuestion question = selection.question(head.treeSize()); question != null; ) {
+            StateProof page = db.provedTables().prove(question, ProvedTables.LIMIT_MAX);
+            Checkpoint confirmed = cosigners.cosigned(checkpointOf(page.receipt()));
+            byte[] next = page.next();
+            lines.add(
+                    new StateProof(db.receipt(page.receipt().sequence(), confirmed), next, page.runs(), page.entries())
+                            .withheld()
+                            .toJson());
+            lines.add(new GrowthProof(db.consistency(head.treeSize(), confirmed.treeSize()), null).toJson());
+            question = next == null ? null : question.from(next);
+        }
+    }
+
+    private static Checkpoint checkpointOf(Receipt receipt) {
+        try {
+            return Checkpoint.parse(receipt.checkpoint());
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a checkpoint that was just signed cannot be parsed", e);
+        }
+    }
+
+    private void anchor(Anchored anchored, Checkpoint head) throws IOException {
+        if (anchored.size() > head.treeSize()
+                || !db.engine()
+                        .rootAt(anchored.size())
+                        .equals(anchored.checkpoint().root())) {
+            throw new StoreException(
+                    ErrorCode.CONFLICT,
+                    "the anchors have a checkpoint of " + anchored.size()
+                            + " blocks that this ledger does not continue: run 'blockdb-cli audit'");
+        }
+        String note = EndorsedNotes.whole(anchored).note();
+        List<Hash> path = db.consistency(anchored.size(), head.treeSize()).path();
+        lines.add(json -> {
+            json.writeStringField("anchor", note);
+            json.writeArrayFieldStart("proof");
+            for (Hash hash : path) {
+                json.writeString(base64(hash.toBytes()));
+            }
+            json.writeEndArray();
+            acceptances(json, anchored);
+        });
+    }
+
+    private static void acceptances(JsonGenerator json, Anchored anchored) throws IOException {
+        json.writeArrayFieldStart("accepted");
+        for (Acceptance each : anchored.acceptances()) {
+            json.writeStartObject();
+            json.writeStringField("name", each.anchor());
+            json.writeNumberField("time", each.time());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+
+    private static String base64(byte[] bytes) {
+        return Base64.getEncoder().encodeToString(bytes);
+    }
+}

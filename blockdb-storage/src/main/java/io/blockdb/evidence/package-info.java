@@ -1,0 +1,5 @@
+/** Writes and checks evidence files (docs/evidence.md), for the server and the command line. It is not API. */
+@NullMarked
+package io.blockdb.evidence;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,126 @@
+// Shows stored bytes. They stay text, nothing in them is invisible, and they cannot reorder the text around them.
+
+import { html, nothing } from "lit-html";
+
+const SHOWN_CHARACTERS_MAX = 10_000;
+const SHOWN_BYTES_MAX = 256;
+const HIDDEN = /((?![\n\t])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}])/u;
+const TOKEN = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g;
+
+/** Such as "1 record" or "1,200 records". */
+export const counted = (/** @type {number} */ number, /** @type {string} */ noun) =>
+  `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
+
+export const hexOf = (/** @type {Uint8Array} */ bytes) =>
+  Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+
+/** @param {number} micros since the Unix epoch */
+export function timeOf(micros) {
+  return new Date(Math.floor(micros / 1000)).toISOString().slice(0, 19).replace("T", " ") + " UTC";
+}
+
+/**
+ * Bytes as text; undefined if they are binary data.
+ *
+ * @param {Uint8Array} bytes
+ */
+export function textOf(bytes) {
+  try {
+    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+    return text.includes("\0") ? undefined : text;
+  } catch {
+    return undefined;
+  }
+}
+
+/** @param {string} text */
+export function stored(text) {
+  const code = (/** @type {string} */ one) => (one.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
+  const pieces = text
+    .split(HIDDEN)
+    .map((piece, i) => (i % 2 ? html`<span class="code">U+${code(piece)}</span>` : piece));
+  return html`<bdi class="stored">${pieces}</bdi>`;
+}
+
+/** @param {Uint8Array} key */
+export function keyOf(key) {
+  const text = textOf(key);
+  return text === undefined ? html`<span class="code">hex</span> ${stored(hexOf(key))}` : stored(text);
+}
+
+/** @param {Uint8Array} bytes */
+function save(bytes) {
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob([bytes.slice()], { type: "application/octet-stream" }));
+  link.download = "value";
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
+/**
+ * A value as it is stored. Of a long one it shows the beginning, and says so.
+ *
+ * @param {Uint8Array} bytes
+ * @param {boolean} [alwaysSavable] whether a short text has the button too
+ */
+export function contents(bytes, alwaysSavable = false) {
+  const text = textOf(bytes);
+  const notes = [counted(bytes.length, "byte")];
+  if (text === undefined) {
+    notes.push("binary data, shown in hex");
+  }
+  if (text === undefined ? bytes.length > SHOWN_BYTES_MAX : text.length > SHOWN_CHARACTERS_MAX) {
+    notes.push("only the beginning is shown");
+  }
+  const shown =
+    text?.slice(0, SHOWN_CHARACTERS_MAX) ?? hexOf(bytes.subarray(0, SHOWN_BYTES_MAX)).replace(/..(?=.)/g, "$& ");
+  return html`${bytes.length > 0 ? html`<p class="value">${stored(shown)}</p>` : nothing}
+    ${
+      notes.length > 1 || bytes.length === 0 || alwaysSavable
+        ? html`<p class="aside">${notes.join(", ")} <button type="button" @click=${() => save(bytes)}>Save</button></p>`
+        : nothing
+    }`;
+}
+
+/**
+ * The fields of a JSON object, each with its JSON text. So numbers keep all their digits. Undefined for any other value, and
+ * for one that fields would show wrongly.
+ *
+ * @param {Uint8Array | null} bytes
+ */
+export function fieldsOf(bytes) {
+  const text = bytes && bytes.length <= SHOWN_CHARACTERS_MAX ? textOf(bytes) : undefined;
+  try {
+    JSON.parse(text?.trimStart().startsWith("{") ? text : "");
+  } catch {
+    return undefined;
+  }
+  /** @type {Map<string, string>} */
+  const fields = new Map();
+  /** @type {string[]} */
+  let field = [];
+  let depth = 0;
+  for (const token of text?.match(TOKEN)?.slice(1) ?? []) {
+    if (depth > 0 || (token !== "," && token !== "}")) {
+      depth += Number(token === "{" || token === "[") - Number(token === "}" || token === "]");
+      field.push(token === "," || token === ":" ? token + " " : token);
+    } else if (field.length === 0 || fields.has(JSON.parse(field[0]))) {
+      return undefined;
+    } else {
+      fields.set(JSON.parse(field[0]), field.slice(2).join(""));
+      field = [];
+    }
+  }
+  return fields;
+}
+
+/**
+ * A string keeps its quotes if it could be taken for something else without them.
+ *
+ * @param {string} json
+ */
+export function fieldValue(json) {
+  const text = json.startsWith('"') ? JSON.parse(json) : undefined;
+  const plain = text && !/^[\s"[{]|\s$|^(true|false|null|-?[0-9.]+([eE][-+]?[0-9]+)?)$/.test(text);
+  return stored(plain ? text : json);
+}

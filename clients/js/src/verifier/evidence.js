@@ -1,0 +1,334 @@
+// Checks an evidence file with only the public keys, as docs/evidence.md specifies. It never parses or runs the file's HTML.
+
+import { base64, equal, hex, numberAt, sha256 } from "./bytes.js";
+import {
+  checkGrowth,
+  checkSignatures,
+  isSigned,
+  ledgerOf,
+  parseCheckpoint,
+  parseGrowth,
+  parseSigners,
+} from "./checkpoint.js";
+import { hashesOf, mustHave, numberOf, StrictJson } from "./json.js";
+import { shardOf } from "./layout.js";
+import { checkParsed, receiptOf } from "./receipt.js";
+import { must, Refused, Unreadable } from "./refused.js";
+import { checkPage, parsePage } from "./state.js";
+
+/**
+ * @typedef {import("./checkpoint.js").Key} Key
+ * @typedef {import("./receipt.js").Proved} Proved
+ * @typedef {ReturnType<typeof parseBeginning>} Beginning
+ * @typedef {Proved & {erasure: Proved | null}} Revision
+ * @typedef {Awaited<ReturnType<typeof checkPart>>} Part
+ * @typedef {Awaited<ReturnType<typeof checkEvidenceData>>} Evidence
+ */
+
+const OPENING = '\x3cscript id="evidence" type="application/x-ndjson">\n';
+const CLOSING = "\x3c/script>";
+const SHARDS_MAX = 64;
+/** WebCrypto answers each call in a task of its own, so many receipts are checked at the same time. */
+const RECEIPTS_AT_ONCE = 200;
+
+const encode = (/** @type {string} */ text) => new TextEncoder().encode(text);
+const fieldsOf = (/** @type {string} */ line) => new StrictJson(line).whole();
+const isLineOf = (/** @type {string} */ kind, line = "") => line.startsWith(`{"${kind}":`);
+
+/**
+ * @param {Map<string, unknown>} fields
+ * @param {string} name
+ */
+function stringOf(fields, name) {
+  const value = fields.get(name);
+  must(typeof value === "string", `${name} is not a string`);
+  return value;
+}
+
+/**
+ * The first 16 bytes of the SHA-256 of a verifier key's text, in groups of four hex digits.
+ *
+ * @param {string} key
+ */
+export async function fingerprintOf(key) {
+  return hex((await sha256(encode(key))).subarray(0, 16)).replace(/....(?=.)/g, "$& ");
+}
+
+/** @param {string} line */
+function parseBeginning(line) {
+  const fields = fieldsOf(line);
+  if (numberOf(fields, "evidence") > 1) {
+    throw new Unreadable("the file has a newer format than this verifier knows");
+  }
+  const names = ["evidence", "table", "kind", "key", "shard", "shards", "values", "made", "page", "keys", "checkpoint"];
+  mustHave(fields, names);
+  const [table, kind, values, keys] = [
+    stringOf(fields, "table"),
+    ...["kind", "values", "keys"].map(fields.get, fields),
+  ];
+  const [shard, shards] = [numberOf(fields, "shard"), numberOf(fields, "shards")];
+  must(
+    fields.get("evidence") === 1 &&
+      !table.startsWith("_") &&
+      (kind === "key" || kind === "prefix") &&
+      (values === "shown" || values === "withheld") &&
+      Array.isArray(keys) &&
+      shard < shards &&
+      shards <= SHARDS_MAX,
+    "the first line of the data was changed",
+  );
+  return {
+    table,
+    oneKey: kind === "key",
+    key: base64(fields.get("key"), "key"),
+    shard,
+    shards,
+    values: values === "shown",
+    made: numberOf(fields, "made"),
+    page: stringOf(fields, "page"),
+    keys: keys.map(String),
+    head: parseCheckpoint(stringOf(fields, "checkpoint")),
+  };
+}
+
+/**
+ * @param {string} line
+ * @param {Beginning} part
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ * @returns {Promise<Revision>}
+ */
+async function checkRevision(line, part, signers, threshold) {
+  const fields = fieldsOf(line);
+  mustHave(fields, ["record", "text", "salt", "receipt", "erasure"]);
+  /** @param {unknown} object */
+  const underHead = (object) => {
+    must(object instanceof Map, "a receipt is missing");
+    const parsed = receiptOf(object);
+    must(parsed.checkpoint.note === part.head.note, "a receipt has another checkpoint than the file");
+    return parsed;
+  };
+  const receipt = underHead(fields.get("receipt"));
+  const which = `entry ${receipt.sequence}`;
+  if (fields.get("text") !== null || fields.get("salt") !== null) {
+    must(receipt.value === null, `${which} has two values`);
+    receipt.value = encode(stringOf(fields, "text"));
+    receipt.salt = base64(fields.get("salt"), "salt");
+  }
+  const entry = await checkParsed(receipt, signers, threshold).catch((problem) => {
+    throw problem instanceof Refused ? new Refused(`${which}: ${problem.message}`) : problem;
+  });
+  const { table, key, value } = entry;
+  must(fields.get("record") === null || equal(encode(stringOf(fields, "record")), key), `${which} has another key`);
+  must(
+    table === part.table &&
+      equal(part.oneKey ? key : key.subarray(0, part.key.length), part.key) &&
+      (await shardOf(table, key, part.shards)) === part.shard,
+    `${which} does not belong to the records of this file`,
+  );
+  must(part.values || value === null, `${which} has a value, but the file withholds values`);
+  if (fields.get("erasure") === null) {
+    return { ...entry, erasure: null };
+  }
+  const erasure = await checkParsed(underHead(fields.get("erasure")), signers, threshold);
+  must(
+    erasure.table === "_erasures" &&
+      erasure.key.length === 8 &&
+      numberAt(erasure.key, 0, 8) === entry.sequence &&
+      erasure.value !== null &&
+      value === null &&
+      !entry.deleted,
+    `entry ${erasure.sequence} is not the erasure of ${which}`,
+  );
+  return { ...entry, erasure };
+}
+
+/**
+ * The proofs of state must find exactly the revisions that have receipts.
+ *
+ * @param {string[]} lines each page, and the proof that its checkpoint continues that of the file
+ * @param {Beginning} part
+ * @param {Revision[]} revisions
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ */
+async function checkCompleteness(lines, { table, oneKey, key, head, shard, shards }, revisions, signers, threshold) {
+  /** @type {import("./state.js").Question} */
+  const question = { table, kind: oneKey ? "history" : "prefix", key, histories: true, at: head.size };
+  const shown = new Map(revisions.map((revision) => [revision.sequence, hex(revision.key)]));
+  let page;
+  for (let i = 0; i < lines.length; i += 2) {
+    page = await checkPage(parsePage(lines[i]), question, page, signers, threshold);
+    await checkGrowth(head, page.checkpoint, parseGrowth(lines[i + 1] ?? ""));
+    must(page.shard === shard && page.shards === shards, "the proof of state comes from another shard");
+    for (const found of page.revisions) {
+      must(
+        shown.get(found.sequence) === hex(found.key),
+        `a revision is missing: the table has entry ${found.sequence}, and the file does not`,
+      );
+      shown.delete(found.sequence);
+    }
+  }
+  must(page?.next === null, "the last pages of the proof of state are missing");
+  must(shown.size === 0, "the proof of state lacks a revision that has a receipt");
+}
+
+/**
+ * Checks that the ledger continues an anchored checkpoint. Its cosignatures and its time stamp are not checked.
+ *
+ * @param {string} line
+ * @param {import("./checkpoint.js").Checkpoint} head
+ */
+async function checkAnchor(line, head) {
+  const fields = fieldsOf(line);
+  mustHave(fields, ["anchor", "proof", "accepted"]);
+  const [checkpoint, accepted] = [parseCheckpoint(stringOf(fields, "anchor")), fields.get("accepted")];
+  must(checkpoint.size <= head.size && Array.isArray(accepted), "an anchor was changed");
+  await checkGrowth(checkpoint, head, { from: checkpoint.size, to: head.size, path: hashesOf(fields, "proof") });
+  return {
+    checkpoint,
+    accepted: accepted.map((item) => {
+      mustHave(item, ["name", "time"]);
+      return { name: stringOf(item, "name"), time: numberOf(item, "time") };
+    }),
+  };
+}
+
+/**
+ * Returns the text of the key that has signed the lines before the seal.
+ *
+ * @param {string[]} lines a whole part
+ * @param {import("./checkpoint.js").Checkpoint} head
+ * @param {Key[][]} signers
+ */
+async function checkSeal(lines, head, signers) {
+  const fields = fieldsOf(lines[lines.length - 1]);
+  mustHave(fields, ["seal"]);
+  const { text, signatures } = parseCheckpoint(stringOf(fields, "seal"));
+  const contents = hex(await sha256(encode(lines.slice(0, -1).join("\n") + "\n")));
+  must(
+    text === `${head.text.split("\n", 3).join("\n")}\nevidence ${contents}\n` && signatures.length === 1,
+    "the data is not what was sealed: something was changed, added or removed",
+  );
+  const [{ name, id, bytes }] = signatures;
+  const key = signers.flat().find((one) => one.name === head.origin && one.name === name && one.id === id);
+  must(key, "none of the keys has signed the seal. In a cluster, give the keys of all members");
+  must(await isSigned(key, text, bytes), `the signature of key ${id} is wrong`);
+  return `${name}+${id}+${btoa(String.fromCharCode(1, ...key.bytes))}`;
+}
+
+/**
+ * @param {string[]} lines a whole part
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ */
+async function checkPart(lines, signers, threshold) {
+  let at = 1;
+  /** @param {string[]} kinds */
+  const take = (...kinds) => {
+    const from = at;
+    while (kinds.some((kind) => isLineOf(kind, lines[at]))) {
+      at++;
+    }
+    return lines.slice(from, at);
+  };
+  const part = parseBeginning(lines[0]);
+  const [records, authors, pages, anchored] = [
+    take("record"),
+    take("author"),
+    take("state", "old_size"),
+    take("anchor"),
+  ];
+  must(at === lines.length - 1 && isLineOf("seal", lines[at]), "the seal is missing, or a line is out of place");
+  const signed = await checkSignatures(part.head, signers, threshold);
+  must(
+    !part.oneKey || (await shardOf(part.table, part.key, part.shards)) === part.shard,
+    "the record belongs to another shard",
+  );
+  /** @type {Revision[]} */
+  const revisions = [];
+  for (let i = 0; i < records.length; i += RECEIPTS_AT_ONCE) {
+    const some = records.slice(i, i + RECEIPTS_AT_ONCE);
+    revisions.push(...(await Promise.all(some.map((line) => checkRevision(line, part, signers, threshold)))));
+  }
+  must(
+    revisions.every(({ sequence }, i) => i === 0 || revisions[i - 1].sequence < sequence),
+    "the revisions are not in the order of the ledger",
+  );
+  const names = new Map(
+    authors.map(fieldsOf).map((fields) => {
+      mustHave(fields, ["author", "name"]);
+      return [stringOf(fields, "author"), stringOf(fields, "name")];
+    }),
+  );
+  if (pages.length > 0) {
+    await checkCompleteness(pages, part, revisions, signers, threshold);
+  }
+  const anchors = await Promise.all(anchored.map((line) => checkAnchor(line, part.head)));
+  const sealedBy = await checkSeal(lines, part.head, signers);
+  const fingerprint = await fingerprintOf(sealedBy);
+  return { ...part, signed, revisions, names, complete: pages.length > 0, anchors, sealedBy, fingerprint };
+}
+
+/**
+ * Checks the data block of an evidence file. Returns what it proves, or throws Refused.
+ *
+ * @param {string} data
+ * @param {Key[][]} signers the result of parseSigners. All keys must belong to one database
+ * @param {number} threshold how many of the signers must have signed the checkpoints. A seal has one signature
+ */
+export async function checkEvidenceData(data, signers, threshold) {
+  const parts = [];
+  for (const text of data.split(/(?<=\n)(?=\{"evidence":)/)) {
+    parts.push(await checkPart(text.replace(/\n$/, "").split("\n"), signers, threshold));
+  }
+  const [{ table, oneKey, key, shards, values, page }] = parts;
+  const needed = oneKey ? 1 : shards;
+  must(parts.length === needed, `the file has the records of ${parts.length} ledgers, not ${needed}`);
+  must(
+    new Set(parts.map(({ head }) => ledgerOf(head.origin))).size === needed &&
+      parts.every(
+        (part, i) =>
+          part.table === table &&
+          part.oneKey === oneKey &&
+          equal(part.key, key) &&
+          part.shards === shards &&
+          part.values === values &&
+          part.page === page &&
+          (oneKey || part.shard === i),
+      ),
+    "the parts of the file do not belong together",
+  );
+  return { table, oneKey, key, values, page, complete: parts.every((part) => part.complete), parts };
+}
+
+/**
+ * The keys that the data names itself. A check with them finds damage, but no forgery.
+ *
+ * @param {string} data
+ */
+export async function ownSigners(data) {
+  const beginnings = data.split("\n").filter((line) => isLineOf("evidence", line));
+  return parseSigners(beginnings.map((line) => parseBeginning(line).keys));
+}
+
+/**
+ * Checks a whole evidence file. Returns what it proves, or throws Refused. The result's `page` is the hash of the HTML that was
+ * sealed, and `foundPage` that of the HTML which the file has. If they differ, the file may show anything in a browser.
+ *
+ * @param {string} file
+ * @param {Key[][]} signers
+ * @param {number} threshold
+ */
+export async function checkEvidence(file, signers, threshold) {
+  const text = file.replace(/^\ufeff/, "").replaceAll("\r\n", "\n");
+  const opening = text.indexOf(OPENING);
+  const end = opening < 0 ? -1 : text.indexOf(CLOSING, opening);
+  if (end < 0) {
+    throw new Unreadable("it is no evidence file, or it breaks off: it has no whole data block");
+  }
+  const data = opening + OPENING.length;
+  must(!text.includes(OPENING, data), "the file has two data blocks");
+  const evidence = await checkEvidenceData(text.slice(data, end), signers, threshold);
+  return { ...evidence, foundPage: hex(await sha256(encode(text.slice(0, data) + text.slice(end)))) };
+}

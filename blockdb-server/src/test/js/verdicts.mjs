@@ -8,7 +8,13 @@ const [keyFile, threshold, ...files] = process.argv.slice(2);
 const signers = await verifier.parseSigners(verifier.keysIn(verifier.savedText(readFileSync(keyFile))));
 for (const file of files) {
   try {
-    const json = verifier.savedJson(verifier.savedText(readFileSync(file)));
+    const text = verifier.savedText(readFileSync(file));
+    if (text.startsWith("<")) {
+      const { page, foundPage } = await verifier.checkEvidence(text, signers, Number(threshold));
+      console.log(page === foundPage ? "0" : "1");
+      continue;
+    }
+    const json = verifier.savedJson(text);
     await (verifier.isBundle(json) ? verifier.checkBundle : verifier.checkReceipt)(json, signers, Number(threshold));
     console.log("0");
   } catch (problem) {

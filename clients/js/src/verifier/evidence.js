@@ -278,11 +278,13 @@ async function checkPart(lines, signers, threshold) {
  * @param {number} threshold how many of the signers must have signed the checkpoints. A seal has one signature
  */
 export async function checkEvidenceData(data, signers, threshold) {
+  // Otherwise whoever has the key could seal markup that leaves the data block.
+  must(!/[^\n -;=-~]/.test(data), "the data has a character that it must not have");
   const parts = [];
   for (const text of data.split(/(?<=\n)(?=\{"evidence":)/)) {
     parts.push(await checkPart(text.replace(/\n$/, "").split("\n"), signers, threshold));
   }
-  const [{ table, oneKey, key, shards, values, page }] = parts;
+  const [{ table, oneKey, key, shards, values, made, page }] = parts;
   const needed = oneKey ? 1 : shards;
   must(parts.length === needed, `the file has the records of ${parts.length} ledgers, not ${needed}`);
   must(
@@ -294,12 +296,13 @@ export async function checkEvidenceData(data, signers, threshold) {
           equal(part.key, key) &&
           part.shards === shards &&
           part.values === values &&
+          part.made === made &&
           part.page === page &&
           (oneKey || part.shard === i),
       ),
     "the parts of the file do not belong together",
   );
-  return { table, oneKey, key, values, page, complete: parts.every((part) => part.complete), parts };
+  return { table, oneKey, key, values, made, page, complete: parts.every((part) => part.complete), parts };
 }
 
 /**

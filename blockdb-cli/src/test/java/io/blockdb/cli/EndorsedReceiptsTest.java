@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -80,6 +81,22 @@ final class EndorsedReceiptsTest {
         return cli.run(
                 "check-receipt",
                 file("proof", proof),
+                "--key",
+                key,
+                "--witnesses",
+                file("policy", policy),
+                "--stamp-ca",
+                roots.toString());
+    }
+
+    /** Makes an evidence file, and demands cosignatures and a time stamp of it. */
+    private CliHarness.Result evidence(String policy, String... command) throws IOException {
+        String file = temp.resolve("evidence.html").toString();
+        cli.run(Stream.concat(Stream.of(command), Stream.of("--output", file)).toArray(String[]::new))
+                .done();
+        return cli.run(
+                "check-evidence",
+                file,
                 "--key",
                 key,
                 "--witnesses",
@@ -141,9 +158,14 @@ final class EndorsedReceiptsTest {
                         cli.run("checkpoint", "--witnessed").done(),
                         cli.run("--url", url, "checkpoint", "--witnessed").done());
                 inTheClient(client, id);
+                assertTrue(
+                        evidence(witness, "--url", url, "evidence", "k").done().contains("Stamp:     CN=tsa"));
             }
             cli.run("put", "later", "v").done();
             assertEndorsed(cli.run("receipt", "old", "--witnessed", "--stamped").done());
+            assertTrue(evidence(witness, "evidence", "old").done().contains("Witness:   w.example"));
+            assertRefused("missing: stranger", evidence(STRANGER, "evidence", "old"));
+            assertRefused("no anchor in the file covers", evidence(witness, "evidence", "later"));
             CliHarness.Result early = cli.run("receipt", "later", "--stamped");
             assertTrue(early.exit() != ExitCode.DONE && early.err().contains("with a time stamp covers"), early::err);
             assertEquals(ExitCode.USAGE, check("{}", "quorum").exit());

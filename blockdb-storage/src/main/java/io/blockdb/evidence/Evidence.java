@@ -47,7 +47,7 @@ public record Evidence(Selection selection, List<Part> parts) {
      * @param shard the number of its ledger
      * @param shards how many ledgers there are
      * @param values whether it shows values
-     * @param made when it was made, by its maker's clock
+     * @param made when the file was begun, by its maker's clock
      * @param page the hash of the page that its maker has put around it
      * @param keys the keys of the ledger, as the part names them
      * @param head it shows the state after the blocks of this checkpoint

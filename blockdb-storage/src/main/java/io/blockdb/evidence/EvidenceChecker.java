@@ -28,6 +28,10 @@ public final class EvidenceChecker {
     public static Evidence check(String data, List<Signer> signers, int threshold)
             throws MalformedException, ProofException {
         Keyring keyring = new Keyring(signers, threshold);
+        // Otherwise whoever has the key could seal markup that leaves the data block.
+        require(
+                data.chars().allMatch(c -> c == '\n' || (c >= ' ' && c <= '~' && c != '<')),
+                "the data has a character that it must not have");
         List<Evidence.Part> parts = new ArrayList<>();
         try {
             for (Iterator<String> lines = data.lines().iterator(); lines.hasNext(); ) {
@@ -46,6 +50,7 @@ public final class EvidenceChecker {
                     other.selection().isSame(first.selection())
                             && other.shards() == first.shards()
                             && other.values() == first.values()
+                            && other.made() == first.made()
                             && other.page().equals(first.page())
                             && (first.selection().oneKey() || other.shard() == i),
                     "the parts of the file do not belong together");

@@ -88,16 +88,17 @@ public final class EvidenceWriter {
      * @param head the part shows the state after the blocks of this checkpoint
      * @param anchors what the anchors had accepted before that was signed
      * @param page the {@link EvidencePage#hash} of the page that will contain the part
+     * @param made when the file was begun, in microseconds. It tells its parts from those of other files
      * @throws StoreException if the part is too large, or an anchor contradicts the ledger
      */
-    public byte[] write(Checkpoint head, List<Anchored> anchors, Hash page) throws IOException {
+    public byte[] write(Checkpoint head, List<Anchored> anchors, Hash page, long made) throws IOException {
         Snapshot state = db.snapshotAt(head.treeSize() - 1);
         int most = bytesMax / REVISION_BYTES_MIN;
         List<Long> sequences = state.sequences(selection.table(), selection.range(), most + 1);
         if (sequences.size() > most) {
             throw Lines.tooLarge();
         }
-        beginning(head, page);
+        beginning(head, page, made);
         for (long sequence : sequences.stream().sorted().toList()) {
             revision(db.receipt(sequence, head), state, head);
         }
@@ -113,7 +114,7 @@ public final class EvidenceWriter {
         return lines.bytes();
     }
 
-    private void beginning(Checkpoint head, Hash page) throws IOException {
+    private void beginning(Checkpoint head, Hash page, long made) throws IOException {
         ShardLayout layout = db.shard().layout();
         lines.add(json -> {
             json.writeNumberField("evidence", VERSION);
@@ -124,7 +125,7 @@ public final class EvidenceWriter {
                     "shard", layout == null ? 0 : layout.shardOf(head.origin().ledgerId()));
             json.writeNumberField("shards", layout == null ? 1 : layout.count());
             json.writeStringField("values", sight.values() ? "shown" : "withheld");
-            json.writeNumberField("made", db.snapshot().timeMicros());
+            json.writeNumberField("made", made);
             json.writeStringField("page", page.toString());
             json.writeArrayFieldStart("keys");
             for (LedgerKey key : db.keys()) {

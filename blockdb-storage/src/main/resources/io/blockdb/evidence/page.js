@@ -1,6 +1,6 @@
 // The script of an evidence file: checks the data with the keys that it names, and shows only what has passed.
 
-import { checkEvidenceData, ownSigners, Refused } from "blockdb/verifier";
+import { checkEvidenceData, ownSigners, Refused, Unreadable } from "blockdb/verifier";
 import { html, render } from "lit-html";
 import { failureOf, reportOf, titleOf } from "./report.js";
 
@@ -27,5 +27,6 @@ async function check() {
 document.body.replaceChildren(...blocks, main);
 render(html`<p class="checking" role="status">Checking the proofs…</p>`, main);
 check()
-  .catch((problem) => failureOf(problem))
+  // This verifier was written together with the data. So data that it cannot read was changed.
+  .catch((problem) => failureOf(problem instanceof Unreadable ? new Refused("the data was changed") : problem))
   .then((shown) => render(shown, main));

@@ -36,7 +36,7 @@ export function storiesOf(evidence) {
 function authorOf({ names }, id) {
   const name = names.get(id);
   if (name === undefined) {
-    return id ? html`by ${stored(id)}` : html`<span class="aside">author not recorded</span>`;
+    return id ? html`by ${stored(id)}` : html`<span class="aside">(author not recorded)</span>`;
   }
   return html`by ${stored(name)} <span class="aside">${stored(id)}</span>`;
 }

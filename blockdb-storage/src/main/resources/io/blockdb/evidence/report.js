@@ -62,7 +62,7 @@ const point = (proved, lead, text) => html`<li class=${proved ? "yes" : "no"}><b
  * @param {Evidence} evidence
  * @param {Check} check
  */
-function outcomeOf({ complete, values, oneKey, parts }, check) {
+function outcomeOf({ complete, values, oneKey, key, parts }, check) {
   if (check === "changed") {
     return html`<section class="outcome invalid" role="alert">
       <h2>Not valid: the file was changed after it was made</h2>
@@ -73,7 +73,9 @@ function outcomeOf({ complete, values, oneKey, parts }, check) {
     </section>`;
   }
   const any = parts.some(({ revisions }) => revisions.length > 0);
-  const what = oneKey ? "revision of this record" : "record or revision";
+  const what = oneKey
+    ? "revision of this record"
+    : `record or revision ${key.length > 0 ? "with this prefix" : "in this table"}`;
   return html`<section class="outcome ${check === "sealed" || !(any || complete) ? "doubtful" : "valid"}" role="status">
     <h2>${check === "itself" ? "This file has passed its own check" : "Proved: The evidence is valid for your key"}</h2>
     <ul>
@@ -84,7 +86,7 @@ function outcomeOf({ complete, values, oneKey, parts }, check) {
           : point(
               false,
               "Not proved: that nothing is missing.",
-              `This table gives no such proofs. The seal shows that nobody has removed anything from this file, but the server that made it could have left out a ${what}.`,
+              `This table gives no such proofs. The server’s signature over this file, its seal, shows that nobody has removed anything since, but the server could have left out a ${what}.`,
             )
       }
       ${values ? nothing : point(false, "No values.", "The maker of this file may audit the table, but not read it.")}
@@ -112,9 +114,9 @@ function cautionOf({ parts }) {
     </p>
     <p class="value">blockdb-cli check-evidence FILE --key KEY</p>
     ${factsOf(
-      parts.map(({ shard, shards, fingerprint }) => [
+      parts.map(({ shard, shards, fingerprint, sealedBy }) => [
         shards > 1 ? `Key’s fingerprint, shard ${shard}` : "Key’s fingerprint",
-        html`<span class="fingerprint">${fingerprint}</span>`,
+        html`<span class="fingerprint">${fingerprint}</span> <span class="aside">key ${sealedBy.split("+")[1]}</span>`,
       ]),
     )}
   </section>`;
@@ -130,7 +132,7 @@ function anchorsOf({ anchors, revisions }) {
       ${accepted.map(({ name, time }, i) => html`${i > 0 ? ", " : ""}${stored(name)} (${timeOf(time)})`)}.
     </p>`;
   });
-  return rows.length > 0 ? rows : "None. Nobody outside is known to keep a checkpoint of this ledger.";
+  return rows.length > 0 ? rows : "None in this file";
 }
 
 /** @param {Part} part */
@@ -140,7 +142,7 @@ function ledgerOf(part) {
     ${shards > 1 ? html`<h3>Shard ${shard} of ${shards}</h3>` : nothing}
     ${factsOf([
       ["Ledger", html`<code>${head.origin}</code>`],
-      ["State", `after block ${head.size - 1}, as of ${timeOf(part.made)}`],
+      ["State", `after block ${head.size - 1}`],
       ["Root hash", html`<code>${head.text.split("\n")[2]}</code>`],
       ["Signed", signed > 1 && `by ${signed} of your signers`],
       ["Sealed with the key", html`<code>${part.sealedBy}</code>`],
@@ -189,7 +191,7 @@ export function reportOf(evidence, check) {
         ${whole ? nothing : html`<span>Table ${stored(table)}</span>`}
         ${oneKey ? nothing : html`<span>${counted(stories.length, "record")}</span>`}
         <span>${counted(revisions, "revision")}</span>
-        <span>Made ${timeOf(Math.min(...parts.map(({ made }) => made)))}</span>
+        <span>Made ${timeOf(evidence.made)}</span>
       </p>
     </header>
     ${outcomeOf(evidence, check)} ${check === "itself" ? cautionOf(evidence) : nothing}

@@ -213,7 +213,11 @@ public final class EmbeddedDatabase implements Database, Replica {
         EvidencePage page = EvidencePage.current();
         byte[] part = new EvidenceWriter(
                         this, EvidenceWriter.Cosigners.NONE, selection, Sight.EVERYTHING, EvidenceWriter.BYTES_MAX)
-                .write(head, AnchorFiles.of(directory, head.origin().ledgerId()).newest(), page.hash());
+                .write(
+                        head,
+                        AnchorFiles.of(directory, head.origin().ledgerId()).newest(),
+                        page.hash(),
+                        db.snapshot().timeMicros());
         return page.around(List.of(part));
     }
 

@@ -8,6 +8,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.LedgerKey;
+import io.blockdb.evidence.Evidence;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -26,7 +27,7 @@ import picocli.CommandLine.Mixin;
             "",
             "Prints a line for each key that signs or has signed for this ledger, oldest first. 'check-receipt'",
             "takes these keys as --key, on separate lines or joined by commas. --output table shows which keys",
-            "still sign. With shards, it prints the keys of all ledgers, in the order of the shards.",
+            "still sign, and their fingerprints. With shards, it prints the keys of all ledgers in their order.",
             "If a member of a cluster has several keys, the keys of each member form a paragraph, so that",
             "--threshold counts the member once.",
             "",
@@ -42,6 +43,7 @@ public final class KeyCommand extends BaseCommand {
             Column.text("node", "NODE"),
             Column.number("height", "ADDED"),
             Column.number("retired_at_height", "RETIRED"),
+            Column.text("fingerprint", "FINGERPRINT"),
             Column.text("vkey", "VERIFIER KEY"));
 
     @Mixin
@@ -77,6 +79,7 @@ public final class KeyCommand extends BaseCommand {
                         key.node(),
                         key.height(),
                         key.active() ? null : key.retiredAtHeight(),
+                        Evidence.fingerprint(key.key()),
                         key.key().toString());
             }
         }

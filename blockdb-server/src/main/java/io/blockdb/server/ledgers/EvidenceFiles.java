@@ -44,7 +44,7 @@ public final class EvidenceFiles {
     /** What a member offers for each ledger that it holds. The member that asks checks the rights. */
     public interface PartWriter {
         /** As {@link EvidenceWriter#write}, with every write that the ledger has acknowledged. */
-        byte[] part(Selection selection, Sight sight, String page, int bytesMax) throws IOException;
+        byte[] part(Selection selection, Sight sight, String page, long made, int bytesMax) throws IOException;
     }
 
     EvidenceFiles(Node node, Anchors anchors) {
@@ -59,6 +59,7 @@ public final class EvidenceFiles {
         Sight sight = sight(guard.now(), selection);
         EvidencePage page = EvidencePage.current();
         String hash = page.hash().toString();
+        long made = node.database().snapshot().timeMicros();
         int only = selection.oneKey() ? guard.store().shardOf(selection.table(), selection.key()) : -1;
         List<byte[]> parts = new ArrayList<>();
         for (int shard = 0; shard < guard.store().ledgers().size(); shard++) {
@@ -67,8 +68,9 @@ public final class EvidenceFiles {
                         - parts.stream().mapToInt(part -> part.length).sum();
                 parts.add(
                         holders == null
-                                ? local(0).part(selection, sight, hash, left)
-                                : holders.service().call(shard, holder -> holder.part(selection, sight, hash, left)));
+                                ? local(0).part(selection, sight, hash, made, left)
+                                : holders.service()
+                                        .call(shard, holder -> holder.part(selection, sight, hash, made, left)));
             }
         }
         if (!sight.equals(sight(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), selection))) {
@@ -86,14 +88,14 @@ public final class EvidenceFiles {
     }
 
     private PartWriter local(int shard) {
-        return (selection, sight, page, bytesMax) -> {
+        return (selection, sight, page, made, bytesMax) -> {
             awaitTurn();
             try {
                 Node ledger = node.ledger(shard);
                 List<Anchored> anchored = anchors.newest(shard);
                 new LedgerProver(ledger, node.shards(), true).awaitEntries(selection.table());
                 return new EvidenceWriter(ledger, ledger::cosigned, selection, sight, bytesMax)
-                        .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page));
+                        .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page), made);
             } finally {
                 turn.release();
             }

@@ -3,7 +3,7 @@ package io.blockdb.server.http;
 import java.io.IOException;
 import java.util.List;
 
-/** Provokes the responses of the routes for proofs of state. */
+/** Provokes the responses of the routes for proofs of state and evidence files. */
 record AskingForState(Asking asking) {
     void everything() throws IOException {
         asking.request("createTable")
@@ -17,5 +17,14 @@ record AskingForState(Asking asking) {
             asking.request(operation).with("table", "titles").expect(200);
             asking.request(operation).expect(409);
         }
+        asking.request("evidence").with("table", "titles").expect(200);
+        asking.request("evidence").with("table", "nowhere").expect(404);
+        asking.request("evidence").with("key", "a").with("prefix", "b").expect(400);
+        for (int i = 0; i < 2; i++) {
+            asking.request("put")
+                    .body("{\"table\":\"titles\",\"key\":\"scan-" + i + "\",\"value\":\"" + "v".repeat(7 << 20) + "\"}")
+                    .expect(201);
+        }
+        asking.request("evidence").with("table", "titles").expect(413);
     }
 }

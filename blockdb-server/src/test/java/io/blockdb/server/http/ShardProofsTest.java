@@ -203,6 +203,7 @@ class ShardProofsTest {
                 return lacking.get(CHECKPOINTS + "?cosigned=true").body().split("—", -1).length > 4 + 3;
             });
             String path = receipt(batch(lacking, 20));
+            EvidenceRouteTest.hasAllShards(lacking, "t", 20, 2);
             assertEquals(20, entries(proved(lacking, path + "?cosigned=true", 2)));
             assertThrows(ProofException.class, () -> proved(lacking, path, 2));
             assertTrue(lacking.get(CHECKPOINTS)

@@ -1,0 +1,107 @@
+package io.blockdb.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.cli.CliHarness.Result;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code evidence} and {@code check-evidence}, on a directory and on a server. */
+class EvidenceCommandsTest {
+    private static final String CHECK = "check-evidence FILE --key VKEY";
+
+    @TempDir
+    private Path temp;
+
+    private CliHarness cli;
+    private String key = "";
+
+    private Path file() {
+        return temp.resolve("evidence.html");
+    }
+
+    private Result says(int exit, String text, String words) {
+        Result result = cli.run(Arrays.stream(words.split(" ", -1))
+                .map(word -> word.equals("FILE") ? file().toString() : word.equals("VKEY") ? key : word)
+                .toArray(String[]::new));
+        assertEquals(exit, result.exit(), result.out() + result.err());
+        assertTrue((result.out() + result.err()).contains(text), result.out() + result.err());
+        return result;
+    }
+
+    /** The checked rows of the prefix. */
+    private String makesFiles() {
+        says(ExitCode.DONE, "2 revisions of key '03/1'", "evidence 03/1 -t pay --output FILE");
+        says(ExitCode.DONE, "4 revisions of 3 records in table pay", "evidence -t pay --output FILE");
+        says(ExitCode.DONE, "0 revisions", "evidence ff --key-encoding hex -t pay --output FILE");
+        says(ExitCode.DONE, "Complete:  NOT proved", "evidence plain --output FILE");
+        says(ExitCode.NO, "there is no table 'nowhere'", "evidence -t nowhere --output FILE");
+        says(ExitCode.DONE, "Complete:  proved", "evidence --prefix 03/ -t pay --output FILE");
+        says(ExitCode.DONE, "Page:      the one that this release writes", CHECK);
+        return says(ExitCode.DONE, "The evidence is valid", CHECK + " -o jsonl").out();
+    }
+
+    @Test
+    void aDirectoryAndAServerGiveTheSameEvidence() throws IOException {
+        cli = new CliHarness(temp.resolve("db"));
+        cli.run("table", "create", "pay", "--policy", "versioned", "--erasable", "--proved")
+                .done();
+        cli.input(
+                        "put 03/1 120 -t pay\nput 03/1 210 -t pay\nput 03/2 secret -t pay\nput 04/1 april -t pay\nput plain v\n")
+                .run("interactive")
+                .done();
+        says(ExitCode.DONE, "", "erase 03/2 -t pay --reason asked --sequence 8");
+        key = cli.run("key").done().strip();
+        String rows = makesFiles();
+        assertEquals(4, rows.lines().count(), rows);
+        assertTrue(rows.contains("\"state\":\"erasure\"") && rows.contains("asked"), rows);
+        String fingerprint =
+                cli.run("key", "-o", "jsonl").done().strip().replaceFirst(".*\"fingerprint\":\"([^\"]+).*", "$1");
+        says(ExitCode.DONE, "fingerprint " + fingerprint, CHECK);
+        try (Server server = Server.start(ServerConfig.of(Map.of(
+                "server.port",
+                "0",
+                "server.shutdown_timeout",
+                "0s",
+                "database.data_dir",
+                cli.directory().toString())))) {
+            cli = new CliHarness(temp)
+                    .unset("BLOCKDB_DATA_DIR")
+                    .set("BLOCKDB_URL", "http://127.0.0.1:" + server.port());
+            assertEquals(rows, makesFiles());
+        }
+
+        String html = Files.readString(file());
+        Files.writeString(file(), html.replace("\"text\":\"210\"", "\"text\":\"910\""));
+        assertEquals(
+                "", says(ExitCode.NO, "not the value that was written", CHECK).out());
+        Files.writeString(file(), html.replace("<main>", "<main>910"));
+        assertEquals(
+                rows,
+                says(ExitCode.NO, "was changed after it was made", CHECK + " -o jsonl")
+                        .out());
+        Files.writeString(file(), html.substring(0, 500));
+        says(ExitCode.COULD_NOT, "neither proved nor disproved", CHECK);
+
+        Files.writeString(file(), html);
+        cli = new CliHarness(temp.resolve("other"));
+        cli.run("put", "k", "v").done();
+        key = cli.run("key").done().strip();
+        says(ExitCode.NO, "give a key of that ledger", CHECK);
+        Files.delete(file());
+        says(ExitCode.USAGE, "needs a KEY", "evidence --output FILE");
+        says(ExitCode.USAGE, "cannot be combined", "evidence a --prefix b --output FILE");
+        says(ExitCode.USAGE, "belongs to BlockDB", "evidence -t _keys --output FILE");
+        assertFalse(Files.exists(file()));
+    }
+}

@@ -1,0 +1,122 @@
+package io.blockdb.server.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.evidence.Evidence;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceWriter;
+import io.blockdb.evidence.Selection;
+import io.blockdb.evidence.Sight;
+import io.blockdb.proof.VerifierKey;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a real browser shows of an evidence file: by itself, and on the page /check. */
+@Tag("full")
+@Timeout(120)
+class EvidenceBrowserTest {
+    private static final TableName TABLE = TableName.of("pay");
+    private static final String MARKUP = "</script><!--<img src=x onerror=alert(1)>";
+
+    @TempDir
+    private Path temp;
+
+    private int files;
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    private Path saved(String text) throws Exception {
+        return Files.writeString(temp.resolve(files++ + ".html"), text);
+    }
+
+    /** The file of the table, in a page that is changed before it is sealed. */
+    private static String file(BlockDb db, String addedToPage) throws Exception {
+        byte[] empty = EvidencePage.current().around(List.of());
+        Hash page = Hash.of(WebFile.sha256(bytes(new String(empty, StandardCharsets.UTF_8) + addedToPage)));
+        Selection all = new Selection(TABLE, false, new byte[0]);
+        byte[] part = new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, all, Sight.EVERYTHING, 1 << 20)
+                .write(db.checkpoint(), List.of(), page, db.snapshot().timeMicros());
+        return new String(EvidencePage.current().around(List.of(part)), StandardCharsets.UTF_8) + addedToPage;
+    }
+
+    private static void shows(Browser browser, String tone, String... texts) throws Exception {
+        for (String text : texts) {
+            browser.awaitText(text);
+        }
+        assertEquals("outcome " + tone, browser.evaluate("document.querySelector('.outcome').className"));
+    }
+
+    @Test
+    void theReportShowsWhatWasChecked() throws Exception {
+        String unproved;
+        String proved;
+        String ofAnotherRelease;
+        VerifierKey key;
+        try (BlockDb db = BlockDb.open(temp.resolve("db"), Options.defaults())) {
+            db.createTable(TABLE, TablePolicy.VERSIONED, true);
+            db.put(TABLE, bytes("a"), bytes("{\"amount\":9007199254740992,\"to\":\"Ada\"}"));
+            db.put(TABLE, bytes("a"), bytes("{\"amount\":9007199254740993,\"to\":\"Ada\"}"));
+            db.put(TABLE, bytes("b" + MARKUP), bytes("pay \u202e021"));
+            db.put(TABLE, bytes("c"), new byte[] {-1, 0});
+            db.put(TABLE, bytes("d"), bytes("{\"twice\":1,\"twice\":2}"));
+            db.put(TABLE, bytes("e"), bytes("a secret"));
+            db.erase(TABLE, bytes("e"), db.snapshot().newestSequence(TABLE, bytes("e")), "she asked", "eve");
+            unproved = file(db, "");
+            db.provedTables().set(TABLE, true, "");
+            proved = file(db, "");
+            ofAnotherRelease = file(db, "<p>newer</p>");
+            key = db.keys().get(0).key();
+        }
+        String change = "9007199254740992 → 9007199254740993";
+        String second = proved.substring(proved.indexOf("<script id="), proved.lastIndexOf("</script>")) + "</script>";
+        try (RunningServer server = new RunningServer(temp.resolve("db"));
+                Browser browser = new Browser(temp.resolve("browser"))) {
+            browser.open(saved(proved).toUri().toString());
+            shows(browser, "valid", "Nothing is missing.", "can lie about its own check", Evidence.fingerprint(key));
+            shows(browser, "valid", change, "b" + MARKUP, "pay U+202E021", "ff 00", "{\"twice\":1,\"twice\":2}");
+            shows(browser, "valid", "Value erased by eve", "she asked");
+            assertEquals(0L, browser.evaluate("document.images.length"));
+            assertEquals(List.of(), browser.complaints());
+            browser.open(saved(unproved).toUri().toString());
+            shows(browser, "valid", "Not proved: that nothing is missing.");
+            for (String changed : List.of(
+                    proved.replace("740993", "740994"),
+                    unproved.replaceFirst("(?m)^\\{\"record\":\"c\".*\n", ""),
+                    proved.replace("<main>", second + "<main>"))) {
+                browser.open(saved(changed).toUri().toString());
+                shows(browser, "invalid", "Not valid: ");
+                assertEquals(0L, browser.evaluate("document.querySelectorAll('.record').length"));
+            }
+            String script = proved.replace("<script type=\"module\">", "<script type=\"module\">window.ran = true;");
+            browser.open(saved(script).toUri().toString());
+            shows(browser, "invalid", "This file is not checked");
+
+            browser.open("http://127.0.0.1:" + server.port() + "/check");
+            browser.choose("#key-file", saved(key.toString()));
+            browser.choose("#receipt-file", saved(proved));
+            shows(browser, "valid", "The page is genuine.", change);
+            browser.choose("#receipt-file", saved(script.replace("<main>", "<main>All is paid")));
+            shows(browser, "invalid", "the file was changed after it was made", change);
+            assertFalse(
+                    (Boolean) browser.evaluate("'ran' in window || document.body.innerText.includes('All is paid')"));
+            browser.choose("#receipt-file", saved(ofAnotherRelease));
+            shows(browser, "doubtful", "own page is not checked.", change);
+            browser.choose("#receipt-file", saved(proved.replace("<main>", second + "<main>")));
+            shows(browser, "invalid", "two data blocks");
+        }
+    }
+}

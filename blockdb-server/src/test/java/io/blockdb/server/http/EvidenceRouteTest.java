@@ -1,0 +1,119 @@
+package io.blockdb.server.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.access.Grant;
+import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.evidence.Evidence;
+import io.blockdb.evidence.EvidenceChecker;
+import io.blockdb.evidence.EvidencePage;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.Signer;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Evidence files from running servers. */
+class EvidenceRouteTest {
+    private static final String PATH = "/api/v1/evidence?table=";
+    private static final Map<String, String> AUTH = Map.of("auth.enabled", "true");
+
+    @TempDir
+    private Path temp;
+
+    private static String data(RunningServer server, String query, String... headers) throws Exception {
+        RunningServer.Answer answer = server.get(PATH + query, headers);
+        assertEquals(200, answer.status(), answer::toString);
+        assertTrue(answer.header("Content-Disposition").startsWith("attachment"));
+        return EvidencePage.open(answer.body().getBytes(UTF_8)).data();
+    }
+
+    /** Checks the file of a table with two shards. Each key of the cluster is a signer. */
+    static Evidence hasAllShards(RunningServer server, String table, int revisions, int threshold) throws Exception {
+        String data = data(server, table);
+        List<Signer> signers = EvidenceChecker.checkWithOwnKeys(data).parts().stream()
+                .flatMap(part -> part.beginning().keys().stream())
+                .map(Signer::of)
+                .toList();
+        Evidence evidence = EvidenceChecker.check(data, signers, threshold);
+        assertEquals(revisions, evidence.revisions().size());
+
+        String first = data.substring(0, data.lastIndexOf("{\"evidence\""));
+        String later = data(server, table);
+        for (String changed : List.of(first, first + later.substring(later.lastIndexOf("{\"evidence\"")))) {
+            assertThrows(ProofException.class, () -> EvidenceChecker.check(changed, signers, threshold));
+        }
+        return evidence;
+    }
+
+    private static String bearer(BlockDb db, String name, Grant grant) throws IOException {
+        String id = db.principals().add(name, List.of(grant), "").id();
+        return "Authorization: Bearer "
+                + db.principals().createToken(id, "test", 0, "").text().reveal();
+    }
+
+    private record Callers(String admin, String auditor, String reader, String stranger) {}
+
+    private static Callers callers(Path directory) throws IOException {
+        try (BlockDb db = BlockDb.open(directory, Options.defaults())) {
+            return new Callers(
+                    bearer(db, "the-admin", Grant.of(Role.ADMIN)),
+                    bearer(db, "auditor", Grant.of(Role.AUDITOR)),
+                    bearer(db, "reader", Grant.of(Role.READER, TableName.of("t"))),
+                    bearer(db, "stranger", Grant.of(Role.READER, TableName.DEFAULT)));
+        }
+    }
+
+    private static void eachGetsWhatItMaySee(RunningServer server, Callers as, String key) throws Exception {
+        server.post(
+                "/api/v1/tables",
+                "{\"name\":\"t\",\"policy\":\"versioned\",\"erasable\":true,\"proved\":true}",
+                as.admin);
+        server.post("/api/v1/put", "{\"table\":\"t\",\"key\":\"" + key + "\",\"value\":\"a secret\"}", as.admin);
+        server.post("/api/v1/erase", "{\"table\":\"t\",\"key\":\"" + key + "\",\"reason\":\"asked\"}", as.admin);
+        server.post("/api/v1/put", "{\"table\":\"t\",\"key\":\"" + key + "\",\"value\":\"120 EUR\"}", as.admin);
+        for (String query : List.of("t", "t&key=" + key)) {
+            for (String caller : List.of(as.admin, as.auditor, as.reader)) {
+                String data = data(server, query, caller);
+                Evidence evidence = EvidenceChecker.checkWithOwnKeys(data);
+                assertTrue(evidence.complete());
+                assertEquals(2, evidence.revisions().size());
+                assertFalse(data.contains("secret"));
+                assertEquals(!caller.equals(as.auditor), data.contains("120 EUR"));
+                assertEquals(!caller.equals(as.reader), data.contains("the-admin"));
+                assertEquals(!caller.equals(as.reader), data.contains("_erasures"));
+            }
+        }
+        assertEquals(403, server.get(PATH + "t", as.stranger).status());
+        assertEquals(403, server.get(PATH + "nowhere", as.stranger).status());
+        assertEquals(400, server.get(PATH + "_credentials", as.admin).status());
+    }
+
+    @Test
+    void aFileHasOnlyWhatItsCallerMaySee() throws Exception {
+        Callers as = callers(temp);
+        try (RunningServer server = new RunningServer(temp, AUTH)) {
+            eachGetsWhatItMaySee(server, as, "k");
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void alsoInAnotherShardThanThatOfThePrincipals() throws Exception {
+        Callers as = callers(temp.resolve("node0"));
+        try (ShardedServers cluster = new ShardedServers(temp, 2, AUTH)) {
+            eachGetsWhatItMaySee(cluster.member(0), as, cluster.key("t", "k", 1));
+        }
+    }
+}

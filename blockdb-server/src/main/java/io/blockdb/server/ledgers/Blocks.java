@@ -80,7 +80,7 @@ public final class Blocks {
         return new Headers(page, to < blocks || !db.engine().isWhole() ? Long.valueOf(to) : null);
     }
 
-    private static LedgerBlock next(LedgerCursor cursor, long height) throws IOException {
+    static LedgerBlock next(LedgerCursor cursor, long height) throws IOException {
         LedgerBlock block = cursor.next();
         if (block == null) {
             throw new IllegalStateException("block " + height + " was published, but cannot be found");

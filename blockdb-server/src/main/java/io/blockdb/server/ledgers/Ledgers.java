@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param proofs receipts, checkpoints and keys
  * @param blocks the blocks themselves
+ * @param activity the newest writes, and those of one batch
  * @param tiles the ledger tree as a tiled log
  * @param reports verification, lists and figures
  * @param upkeep erasures and backups
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public record Ledgers(
         Proofs proofs,
         Blocks blocks,
+        Activity activity,
         Tiles tiles,
         Reports reports,
         Upkeep upkeep,
@@ -43,9 +45,11 @@ public record Ledgers(
             @Nullable Path backups,
             BackupTask backup) {
         Blocks blocks = new Blocks(node);
+        Proofs proofs = new Proofs(node, anchors);
         return new Ledgers(
-                new Proofs(node, anchors),
+                proofs,
                 blocks,
+                new Activity(node, proofs),
                 new Tiles(node, blocks),
                 new Reports(node, new Integrity(node, clock, warnings), backup),
                 new Upkeep(node, backups, backup),

@@ -243,6 +243,9 @@ class OpenApiAnswersTest {
         ask("keys").expect(200);
         ask("rotateKey").expect(200);
         ask("keys").header("Accept: application/json").expect(200);
+        ask("recentWrites").expect(200);
+        ask("batchOfEntry").expect(200);
+        ask("batchOfEntry").with("sequence", 1_000_000).expect(404);
         ask("blocks").expect(200);
         ask("blocks").with("limit", 1).expect(200);
         ask("block").with("values", true).expect(200);

@@ -97,6 +97,7 @@ public record Api(
                         new HoldResource(targets, reading).routes(),
                         new StateResource(targets, reading, ledgers.proofs()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
+                        new ActivityResource(targets, ledgers.activity()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),
                         new HealthResource(node, monitoring, ledgers.reports(), ledgers.backup()).routes(),

@@ -19,7 +19,6 @@ import java.util.List;
 final class DocsResource {
     private final WebFile description = WebFile.read("openapi.json", "application/json");
     private final WebFile docs = WebFile.read("docs/docs.html", WebFile.HTML);
-    private final WebFile ledger = WebFile.read("docs/ledger.html", WebFile.HTML);
     private final WebFile check = CheckPage.build();
     private final WebFolder parts = new WebFolder("docs");
     private final WebFolder console = new WebFolder("console");
@@ -38,7 +37,7 @@ final class DocsResource {
                 new Route(HandlerType.GET, "/", Access.OPEN, this::start),
                 new Route(HandlerType.GET, "/openapi.json", Access.OPEN, description::answer),
                 new Route(HandlerType.GET, "/docs", Access.OPEN, docs::answer),
-                new Route(HandlerType.GET, "/ledger", Access.OPEN, ledger::answer),
+                new Route(HandlerType.GET, "/ledger", Access.OPEN, console::index),
                 new Route(HandlerType.GET, "/check", Access.OPEN, check::answer),
                 new Route(HandlerType.GET, "/docs/{file}", Access.OPEN, parts::answer),
                 new Route(HandlerType.GET, "/console/<file>", Access.OPEN, console::answer));

@@ -96,7 +96,7 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs, Endorseme
         return new Wanted(Asked.truth(ctx, "witnessed"), Asked.truth(ctx, "stamped"));
     }
 
-    private static long needed(Context ctx, String name, String advice) {
+    static long needed(Context ctx, String name, String advice) {
         long number = Asked.number(ctx, name, 0, Long.MAX_VALUE, -1);
         if (number < 0) {
             throw Problem.invalid("the query parameter '" + name + "' is missing: " + advice);

@@ -1,5 +1,6 @@
 // Builds the page from the server's OpenAPI description: operations by group, each with a form to send a request.
 
+import { showLogin, storedLogin } from "../console/session.js";
 import { coloured, prose, send } from "./answer.js";
 import { element } from "./element.js";
 import { curlOf, isResolvedAway, requestOf } from "./request.js";
@@ -10,6 +11,7 @@ const FOLDED_FROM = 2;
 const METHODS = ["get", "post", "put", "patch", "delete"];
 const base = new URL(".", document.baseURI).href;
 const token = document.getElementById("token");
+showLogin(document.getElementById("login"), "docs");
 
 /** The target of a reference. Anything else is returned unchanged. */
 function resolved(api, part) {
@@ -166,7 +168,7 @@ class Form {
       }
     }
     const body = this.body && this.body.value.trim() !== "" ? this.body.value : null;
-    return requestOf(base, this.operation, filled, body, this.accept.value || null, token.value.trim());
+    return requestOf(base, this.operation, filled, body, this.accept.value || null, token.value.trim() || (storedLogin()?.token ?? ""));
   }
 }
 

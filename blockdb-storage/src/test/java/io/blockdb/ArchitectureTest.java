@@ -38,6 +38,9 @@ class ArchitectureTest {
             Map.entry("tls", List.of("proof")),
             Map.entry("signers", List.of("io", "proof", "tls")),
             Map.entry("input", List.of()),
+            Map.entry("text", List.of("base", "input", "service")),
+            Map.entry("rows", List.of("base", "input", "text", "db")),
+            Map.entry("imports", List.of("base", "text", "rows", "db", "service")),
             Map.entry("locks", List.of("base")),
             Map.entry("io", List.of("base")),
             Map.entry("anchors", List.of("base", "io", "proof", "bucket")),
@@ -72,16 +75,18 @@ class ArchitectureTest {
     private static final int CLASSES_OF_PACKAGE_MAX = 55;
 
     /** For each package, the third-party packages that it may use in addition to {@link #ANYWHERE}. */
-    private static final Map<String, List<String>> THIRD_PARTIES = Map.of(
-            "io", List.of("net.openhft..", "com.sun.nio.file.."),
-            "input", List.of("com.fasterxml.jackson.core.."),
-            "tls", List.of("javax.net.ssl.."),
-            "proof", List.of("javax.security.auth.x500.."),
-            "bucket", List.of("javax.xml.stream.."),
-            "signers", List.of("javax.net.ssl..", "com.fasterxml.jackson.core.."),
-            "sstable", List.of("net.jpountz.."),
-            "ledger", List.of("net.jpountz.."),
-            "db", List.of("com.fasterxml.jackson.core.."));
+    private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
+            Map.entry("io", List.of("net.openhft..", "com.sun.nio.file..")),
+            Map.entry("input", List.of("com.fasterxml.jackson.core..")),
+            Map.entry("rows", List.of("com.fasterxml.jackson.core..")),
+            Map.entry("imports", List.of("com.fasterxml.jackson.core..")),
+            Map.entry("tls", List.of("javax.net.ssl..")),
+            Map.entry("proof", List.of("javax.security.auth.x500..")),
+            Map.entry("bucket", List.of("javax.xml.stream..")),
+            Map.entry("signers", List.of("javax.net.ssl..", "com.fasterxml.jackson.core..")),
+            Map.entry("sstable", List.of("net.jpountz..")),
+            Map.entry("ledger", List.of("net.jpountz..")),
+            Map.entry("db", List.of("com.fasterxml.jackson.core..")));
 
     /** The JDK and annotations, which every package may use. */
     private static final List<String> ANYWHERE =

@@ -1,6 +1,6 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.output.Text;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

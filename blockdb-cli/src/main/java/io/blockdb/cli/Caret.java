@@ -1,7 +1,7 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.output.TerminalWidth;
-import io.blockdb.cli.output.Text;
+import io.blockdb.text.Text;
 
 /** Shows where in a statement something is wrong. */
 public final class Caret {

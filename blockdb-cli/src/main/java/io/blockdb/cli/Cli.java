@@ -6,7 +6,7 @@ import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.Style;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -1,8 +1,8 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
+import io.blockdb.text.Counts;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

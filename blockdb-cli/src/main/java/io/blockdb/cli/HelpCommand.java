@@ -3,7 +3,7 @@ package io.blockdb.cli;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.Mistyped;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -4,7 +4,7 @@ import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;

@@ -1,6 +1,6 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.input.LineInput;
+import io.blockdb.rows.LineInput;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;

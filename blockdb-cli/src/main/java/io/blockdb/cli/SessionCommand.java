@@ -3,14 +3,14 @@ package io.blockdb.cli;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Mistyped;
 import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.NoDatabaseException;
+import io.blockdb.text.Spelling;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -93,7 +93,7 @@ final class SessionCommand {
                 output(argument);
                 return null;
             default:
-                String nearest = Mistyped.nearest(words[0], NAMES);
+                String nearest = Spelling.nearest(words[0], NAMES);
                 throw new UsageException("unknown session command '" + statement.strip() + "'"
                         + (nearest == null ? "; \\? lists them" : " (did you mean '\\" + nearest + "'?)"));
         }
@@ -120,7 +120,7 @@ final class SessionCommand {
             throw new UsageException("\\use takes one table; put quotes around a name with spaces");
         }
         if (!arguments.isEmpty()) {
-            TableName table = TableOption.parse(arguments.get(0));
+            TableName table = TableNames.parse(arguments.get(0));
             if (source != null) {
                 try {
                     source.reading(db -> {
@@ -144,7 +144,7 @@ final class SessionCommand {
             if (format == null) {
                 List<String> known =
                         BaseCommand.RECORDS.stream().map(OutputFormat::toString).toList();
-                String nearest = Mistyped.nearest(argument, known);
+                String nearest = Spelling.nearest(argument, known);
                 throw new UsageException("\\output '" + argument + "': there are " + known + " and auto"
                         + (nearest == null ? "" : " (did you mean '" + nearest + "'?)"));
             }

@@ -3,9 +3,9 @@ package io.blockdb.cli;
 import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.database.TransactionSource;
 import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.service.Task;
 import io.blockdb.service.Written;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 

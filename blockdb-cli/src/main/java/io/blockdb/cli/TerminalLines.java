@@ -5,7 +5,7 @@ import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.frame.StateDirectory;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.output.Text;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

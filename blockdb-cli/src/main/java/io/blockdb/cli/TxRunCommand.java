@@ -2,10 +2,10 @@ package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.io.UserPath;
+import io.blockdb.text.Counts;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

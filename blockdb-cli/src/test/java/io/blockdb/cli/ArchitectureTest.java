@@ -31,7 +31,7 @@ class ArchitectureTest {
             List.of(".database"),
             List.of(".remote"),
             List.of(".frame"),
-            List.of(".input", ".proofs"),
+            List.of(".proofs"),
             List.of(".entries", ".tables", ".data", ".auth", ".backups", ".cluster", ".demo", ".doctor"),
             List.of(""));
 
@@ -48,6 +48,9 @@ class ArchitectureTest {
                 "io.blockdb.tls",
                 "io.blockdb.signers",
                 "io.blockdb.input",
+                "io.blockdb.text",
+                "io.blockdb.rows",
+                "io.blockdb.imports",
                 "io.blockdb.access",
                 "io.blockdb.anchors",
                 "io.blockdb.proof",

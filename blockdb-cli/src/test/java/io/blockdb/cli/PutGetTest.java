@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.cli.frame.Limits;
+import io.blockdb.text.Limits;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;

@@ -5,7 +5,7 @@ import io.blockdb.access.Principal;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.Text;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;

@@ -4,7 +4,7 @@ import io.blockdb.access.Principal;
 import io.blockdb.cli.database.Accounts;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Text;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -7,7 +7,7 @@ import io.blockdb.cli.database.Accounts;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.Text;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

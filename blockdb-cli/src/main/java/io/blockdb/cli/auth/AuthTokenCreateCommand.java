@@ -2,11 +2,11 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.cli.database.Accounts;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.TimeToLive;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
+import io.blockdb.text.TimeToLive;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,8 @@ import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.frame.Attached;
 import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.UsageException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +44,7 @@ final class GrantOptions {
         if (table != null && roles.isEmpty()) {
             throw new UsageException("--table needs --role: it is the table of the role");
         }
-        TableName name = table == null ? null : TableOption.parse(table);
+        TableName name = table == null ? null : TableNames.parse(table);
         List<Grant> grants = new ArrayList<>();
         for (String role : roles) {
             try {

@@ -1,8 +1,8 @@
 package io.blockdb.cli.auth;
 
 import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
 import java.io.Console;
 import java.io.FileInputStream;
 import java.io.IOException;

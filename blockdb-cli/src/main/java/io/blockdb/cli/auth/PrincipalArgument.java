@@ -2,8 +2,8 @@ package io.blockdb.cli.auth;
 
 import io.blockdb.access.Principal;
 import io.blockdb.cli.database.Accounts;
-import io.blockdb.cli.frame.Mistyped;
 import io.blockdb.db.RefusedException;
+import io.blockdb.text.Spelling;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Parameters;
@@ -32,7 +32,7 @@ final class PrincipalArgument {
             }
         }
         String nearest =
-                Mistyped.nearest(written, active.stream().map(Principal::name).toList());
+                Spelling.nearest(written, active.stream().map(Principal::name).toList());
         throw new RefusedException(
                 RefusedException.Reason.NO_SUCH_PRINCIPAL,
                 List.of(),

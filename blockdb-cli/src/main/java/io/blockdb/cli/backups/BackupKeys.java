@@ -1,10 +1,10 @@
 package io.blockdb.cli.backups;
 
-import io.blockdb.cli.output.Counts;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.proofs.TrustedKeys;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.text.Counts;
+import io.blockdb.text.UsageException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.output.Text;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

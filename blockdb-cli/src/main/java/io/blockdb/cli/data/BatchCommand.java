@@ -1,25 +1,25 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Limits;
 import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.frame.TimeToLive;
-import io.blockdb.cli.input.LineInput;
-import io.blockdb.cli.input.LineSource;
-import io.blockdb.cli.input.OperationLine;
-import io.blockdb.cli.input.OperationParser;
 import io.blockdb.cli.output.Column;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.output.Sizes;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.Commit;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.rows.LineInput;
+import io.blockdb.rows.LineSource;
+import io.blockdb.rows.OperationLine;
+import io.blockdb.rows.OperationParser;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Limits;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.TimeToLive;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -102,7 +102,7 @@ public final class BatchCommand extends BaseCommand {
         OperationParser parser = new OperationParser(table.toWrite(), new LifetimeClock(this::lifetimeBegin));
         List<OperationLine> operations = new ArrayList<>();
         long bytes = 0;
-        try (LineSource source = LineSource.open(file.toString(), session())) {
+        try (LineSource source = FileArgument.open(file.toString(), session())) {
             LineInput lines = source.lines();
             while (lines.next()) {
                 try {

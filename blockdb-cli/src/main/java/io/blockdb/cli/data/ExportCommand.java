@@ -8,20 +8,21 @@ import io.blockdb.cli.frame.Attached;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.KeyRangeOptions;
 import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.input.DataFormat;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.proofs.SigningSource;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.KeyRange;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.rows.DataFormat;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Moment;
+import io.blockdb.text.Counts;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -120,7 +121,7 @@ public final class ExportCommand extends BaseCommand {
         if (forSpreadsheet && (format == DataFormat.TSV || outputFormat == DataFormat.JSONL)) {
             throw new UsageException("--for-spreadsheet writes CSV, not " + format);
         }
-        TableName only = table == null ? null : TableOption.parse(table);
+        TableName only = table == null ? null : TableNames.parse(table);
         if (only != null && only.isSystem()) {
             throw new UsageException("--table " + table + ": system tables are not exported; 'scan' prints them");
         }

@@ -1,12 +1,12 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.input.DataFormat;
-import io.blockdb.cli.input.TableLine;
-import io.blockdb.cli.output.ByteText;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.TableInfo;
 import io.blockdb.input.Utf8;
+import io.blockdb.rows.DataFormat;
+import io.blockdb.rows.TableLine;
+import io.blockdb.text.ByteText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

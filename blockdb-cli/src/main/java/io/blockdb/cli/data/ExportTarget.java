@@ -1,7 +1,7 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.cli.output.Output;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.UsageException;
 import java.io.BufferedOutputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;

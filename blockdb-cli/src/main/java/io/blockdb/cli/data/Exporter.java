@@ -2,7 +2,6 @@ package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.LedgerSurvey;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRange;
@@ -13,6 +12,7 @@ import io.blockdb.service.Detail;
 import io.blockdb.service.Entries;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Scan;
+import io.blockdb.text.Counts;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

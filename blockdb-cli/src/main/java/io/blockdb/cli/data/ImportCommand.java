@@ -5,24 +5,31 @@ import io.blockdb.cli.data.ImportJournal.Place;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.TransactionDatabase;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Limits;
 import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.input.InputOptions;
-import io.blockdb.cli.input.LineSource;
-import io.blockdb.cli.input.OperationInput;
-import io.blockdb.cli.input.OperationLine;
 import io.blockdb.cli.output.Cancellation;
 import io.blockdb.cli.output.Column;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.TimeTaken;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.NoDatabaseException;
+import io.blockdb.imports.Batches;
+import io.blockdb.imports.DatabaseTarget;
+import io.blockdb.imports.ImportBatch;
+import io.blockdb.imports.Importer;
+import io.blockdb.imports.Rehearsal;
+import io.blockdb.imports.Written;
+import io.blockdb.rows.ImportedFile;
+import io.blockdb.rows.LineInput;
+import io.blockdb.rows.LineSource;
+import io.blockdb.rows.OperationInput;
+import io.blockdb.rows.OperationLine;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Limits;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -152,10 +159,14 @@ public final class ImportCommand extends BaseCommand {
     private int batchSize = 1000;
 
     @Mixin
-    private InputOptions input;
+    private InputOptions options;
 
     @Mixin
     private TableOption table;
+
+    /** Set when the command begins. */
+    @SuppressWarnings("NullAway.Init")
+    private ImportedFile input;
 
     private @Nullable Place resumedAt;
 
@@ -174,8 +185,9 @@ public final class ImportCommand extends BaseCommand {
             throw new UsageException("--batch-size must be 1 to " + Counts.format(Limits.BATCH_OPERATIONS));
         }
         TableName name = table.toWrite();
+        input = new ImportedFile(options.given(), LineInput.LINE_MAX);
         long begun = System.nanoTime();
-        try (LineSource source = LineSource.open(file, session());
+        try (LineSource source = FileArgument.open(file, session());
                 OperationInput operations = input.open(source, file, name, new LifetimeClock(this::lifetimeBegin))) {
             ImportJournal journal = journal(name);
             if (dryRun) {
@@ -226,11 +238,11 @@ public final class ImportCommand extends BaseCommand {
             ImportProgress progress = new ImportProgress(messages(), bar, source.size());
             Importer importer = new Importer(
                     new DatabaseTarget(db, start.written),
-                    journal,
-                    start.from,
+                    journal == null ? null : journal.after(start.from),
                     strict,
                     unchanged == Unchanged.SKIP,
                     progress);
+            importer.continueAfter(start.from.failed(), start.from.firstFailed());
             try {
                 feed(importer, source, operations);
             } catch (IOException | Importer.StoppedException | Cancellation.CancelledException e) {
@@ -264,14 +276,15 @@ public final class ImportCommand extends BaseCommand {
         Rehearsal rehearsal =
                 new Rehearsal(db, start.written, Runtime.getRuntime().maxMemory() / HEAP_PARTS);
         DryRunReport report = new DryRunReport(out(), format() == OutputFormat.JSON);
-        Importer importer = new Importer(rehearsal, null, start.from, strict, unchanged == Unchanged.SKIP, report);
+        Importer importer = new Importer(rehearsal, null, strict, unchanged == Unchanged.SKIP, report.listener());
+        importer.continueAfter(start.from.failed(), start.from.firstFailed());
         report.begin(input.layout());
         long stoppedAt = 0;
         try {
             feed(importer, source, operations);
         } catch (Importer.StoppedException e) {
             stoppedAt = e.line();
-            report.failed(e.line(), e.reason());
+            report.listener().failed(e.line(), e.reason());
         }
         report.end(importer, stoppedAt, rehearsal.gaps());
         return stoppedAt == 0 && importer.failed() == 0 ? ExitCode.DONE : ExitCode.NO;
@@ -301,7 +314,7 @@ public final class ImportCommand extends BaseCommand {
 
     /** Whether an import that came up to this place is unfinished. */
     private boolean hasRecordsAfter(Place place) throws IOException {
-        try (LineSource source = LineSource.open(file, session());
+        try (LineSource source = FileArgument.open(file, session());
                 OperationInput rest =
                         input.open(source, file, table.toWrite(), session().clock())) {
             rest.skipTo(place.offset(), place.lines());
@@ -320,8 +333,8 @@ public final class ImportCommand extends BaseCommand {
 
     /** Hands all batches of the input to the importer. */
     private void feed(Importer importer, LineSource source, OperationInput operations) throws IOException {
-        try (ImportReader reader =
-                new ImportReader(operations, source::bytesRead, session().clock(), batchSize)) {
+        try (ImportReader reader = new ImportReader(
+                new Batches(operations, source::bytesRead, session().clock(), batchSize, Limits.BATCH_BYTES))) {
             ImportBatch batch = reader.take();
             for (; batch != null && batch.lines() == 0; batch = reader.take()) {
                 importer.write(batch); // it has only skipped lines

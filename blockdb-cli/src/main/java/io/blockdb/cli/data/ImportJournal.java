@@ -2,15 +2,17 @@ package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.input.ContentCheck;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
+import io.blockdb.imports.Importer;
+import io.blockdb.imports.Written;
+import io.blockdb.rows.ContentCheck;
 import io.blockdb.service.At;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Entries;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Scan;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -215,6 +217,18 @@ public final class ImportJournal {
             throw new UsageException("this file was imported 65,536 times already");
         }
         return last == null ? 0 : last.run() + 1;
+    }
+
+    /** The request ids of the run that begins or continues at a place. */
+    Importer.Journal after(Place from) {
+        return (batch, failed, firstFailed) -> requestId(new Place(
+                from.run(),
+                batch.offset(),
+                batch.linesEnded(),
+                failed,
+                firstFailed,
+                batch.operations().size(),
+                from.types()));
     }
 
     /** The request id for the batch that ends at a place. */

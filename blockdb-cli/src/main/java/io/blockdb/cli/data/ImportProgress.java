@@ -1,9 +1,11 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.input.OtherLine;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.ProgressBar;
+import io.blockdb.imports.ImportBatch;
+import io.blockdb.imports.Importer;
+import io.blockdb.rows.OtherLine;
+import io.blockdb.text.Counts;
 
 /**
  * Shows the progress of an import, and the first lines that it leaves out.

@@ -13,6 +13,7 @@ import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.imports.ImportDatabase;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
@@ -37,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time.
  */
-public interface Database {
+public interface Database extends ImportDatabase {
     /** The author that is recorded with writes; empty if none is. */
     String author() throws IOException;
 
@@ -56,11 +57,13 @@ public interface Database {
      *
      * @throws io.blockdb.db.RefusedException if the rules refuse it; nothing was written
      */
+    @Override
     default Commit write(WriteBatch batch) throws IOException {
         return Task.await(writable().write(batch, Runnable::run)).commit();
     }
 
     /** As {@link Store#define(Operation, String)}. */
+    @Override
     default Commit define(Operation definition) throws IOException {
         return define(List.of(definition));
     }
@@ -100,6 +103,7 @@ public interface Database {
     default void buildIndexes(CopyProgress progress) throws IOException {}
 
     /** The declared indexes, sorted by table and name. */
+    @Override
     List<IndexInfo> indexes() throws IOException;
 
     // ---- Reading
@@ -110,6 +114,7 @@ public interface Database {
     }
 
     /** The database as it is now, or as an open transaction sees it. */
+    @Override
     default Moment now() throws IOException {
         return read(At.NOW);
     }
@@ -119,6 +124,7 @@ public interface Database {
      *
      * @throws IllegalArgumentException if there is no such moment
      */
+    @Override
     default Moment read(At at) throws IOException {
         return Task.await(store().read(at));
     }
@@ -132,6 +138,7 @@ public interface Database {
     }
 
     /** Whether the keys are spread over several ledgers. */
+    @Override
     default boolean spansShards() throws IOException {
         return false;
     }
@@ -148,6 +155,7 @@ public interface Database {
     default void requireWhole() throws IOException {}
 
     /** The tables, sorted by name. */
+    @Override
     default List<TableInfo> tables() throws IOException {
         return now().tables(false).stream().map(Moment.Table::info).toList();
     }

@@ -1,13 +1,13 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.cli.output.Messages;
-import io.blockdb.cli.output.Text;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Options;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.nio.file.Path;
 

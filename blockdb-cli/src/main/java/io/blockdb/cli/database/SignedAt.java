@@ -1,8 +1,8 @@
 package io.blockdb.cli.database;
 
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.Stats;
+import io.blockdb.text.Counts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

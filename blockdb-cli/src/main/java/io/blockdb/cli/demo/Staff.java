@@ -6,7 +6,7 @@ import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Accounts;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayList;

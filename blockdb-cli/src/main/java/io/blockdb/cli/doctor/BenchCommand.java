@@ -2,14 +2,14 @@ package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.TimeTaken;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.FileVisitResult;

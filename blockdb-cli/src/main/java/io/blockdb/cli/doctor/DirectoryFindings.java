@@ -1,8 +1,8 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Failure;
-import io.blockdb.cli.output.Sizes;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Sizes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;

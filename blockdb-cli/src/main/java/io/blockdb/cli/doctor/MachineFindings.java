@@ -1,8 +1,8 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.frame.Version;
-import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Streams;
+import io.blockdb.text.Sizes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;

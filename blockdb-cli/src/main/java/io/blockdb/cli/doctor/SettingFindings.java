@@ -1,9 +1,9 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.frame.Mistyped;
 import io.blockdb.cli.frame.RootCommand;
 import io.blockdb.cli.frame.Setting;
 import io.blockdb.cli.output.Streams;
+import io.blockdb.text.Spelling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,7 @@ final class SettingFindings {
                 List<String> names = known.stream()
                         .map(variable -> variable.substring(PREFIX.length()))
                         .toList();
-                String nearest = Mistyped.nearest(name.substring(PREFIX.length()), names);
+                String nearest = Spelling.nearest(name.substring(PREFIX.length()), names);
                 findings.add(Finding.warning(
                         SECTION,
                         name,

@@ -2,14 +2,14 @@ package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.database.Figures;
 import io.blockdb.cli.database.SignedAt;
-import io.blockdb.cli.output.Counts;
-import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.TableRows;
-import io.blockdb.cli.output.Text;
 import io.blockdb.db.DiskUse;
 import io.blockdb.db.Options;
 import io.blockdb.db.Scrub;
 import io.blockdb.db.Stats;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.Text;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -7,16 +7,17 @@ import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Matches;
 import io.blockdb.service.Moment;
+import io.blockdb.text.Counts;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -126,7 +127,7 @@ public final class FindCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        TableName name = table == null ? session().table() : TableOption.parse(table);
+        TableName name = table == null ? session().table() : TableNames.parse(table);
         if (limit != null && limit < 0) {
             throw new UsageException("--limit must not be negative");
         }

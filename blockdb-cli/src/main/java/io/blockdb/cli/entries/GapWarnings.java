@@ -1,12 +1,12 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.db.Hits.Gap;
 import io.blockdb.db.Query;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Matches;
 import io.blockdb.service.Moment;
+import io.blockdb.text.Counts;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

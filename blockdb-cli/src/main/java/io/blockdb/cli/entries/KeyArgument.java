@@ -1,7 +1,7 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.cli.frame.Encoding;
-import io.blockdb.cli.frame.Limits;
+import io.blockdb.text.Encoding;
+import io.blockdb.text.Limits;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;

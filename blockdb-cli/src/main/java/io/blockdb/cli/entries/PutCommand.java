@@ -5,16 +5,17 @@ import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.frame.TimeToLive;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.proofs.ReceiptFile;
 import io.blockdb.db.Commit;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Receipt;
+import io.blockdb.rows.OperationLine;
+import io.blockdb.text.TimeToLive;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -134,7 +135,7 @@ public final class PutCommand extends BaseCommand {
                 return store(db, batch, name, keyBytes);
             });
         } catch (DuplicateKeyException e) {
-            messages().error(Failure.alreadyExists(key.written()));
+            messages().error(OperationLine.alreadyExists(key.written()));
             messages().line(UPDATES);
             return ExitCode.NO;
         }

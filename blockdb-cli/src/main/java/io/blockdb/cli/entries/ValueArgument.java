@@ -1,11 +1,11 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.cli.frame.Encoding;
-import io.blockdb.cli.frame.Limits;
 import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.output.Sizes;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.Encoding;
+import io.blockdb.text.Limits;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
 import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.IOException;

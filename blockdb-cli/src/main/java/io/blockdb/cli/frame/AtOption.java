@@ -1,10 +1,10 @@
 package io.blockdb.cli.frame;
 
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.service.At;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Moment;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.time.ZoneOffset;

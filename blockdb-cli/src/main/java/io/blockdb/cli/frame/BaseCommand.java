@@ -5,7 +5,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.frame;
 
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.output.UsageException;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.blockdb.cli.frame;
 
 import io.blockdb.cli.output.PathText;
-import io.blockdb.cli.output.Sizes;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.Options;
 import io.blockdb.proof.KeyHolder;
 import io.blockdb.signers.Signers;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.UsageException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

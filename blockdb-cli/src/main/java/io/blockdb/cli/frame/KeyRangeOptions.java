@@ -1,9 +1,11 @@
 package io.blockdb.cli.frame;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.KeyRange;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.text.Encoding;
+import io.blockdb.text.Limits;
+import io.blockdb.text.UsageException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

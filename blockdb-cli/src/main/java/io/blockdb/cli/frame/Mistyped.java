@@ -1,9 +1,9 @@
 package io.blockdb.cli.frame;
 
+import io.blockdb.text.Spelling;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.OptionSpec;
@@ -31,7 +31,7 @@ public final class Mistyped {
             kind = "unknown command '" + word + "'";
             known.addAll(command.getSubcommands().keySet());
         }
-        String nearest = nearest(word, known);
+        String nearest = Spelling.nearest(word, known);
         if (nearest != null) {
             return kind + " (did you mean '" + nearest + "'?)";
         }
@@ -61,7 +61,7 @@ public final class Mistyped {
         if (e.getArgSpec() == null || e.getValue() == null || e.getArgSpec().completionCandidates() == null) {
             return message;
         }
-        String nearest = nearest(e.getValue(), e.getArgSpec().completionCandidates());
+        String nearest = Spelling.nearest(e.getValue(), e.getArgSpec().completionCandidates());
         return nearest == null ? message : message + " (did you mean '" + nearest + "'?)";
     }
 
@@ -82,42 +82,5 @@ public final class Mistyped {
             }
         }
         return -1;
-    }
-
-    /** The most similar known word, or null if it takes too many edits for the length of the word. */
-    public static @Nullable String nearest(String word, Iterable<String> known) {
-        String given = word.contains("=") ? word.substring(0, word.indexOf('=')) : word;
-        String best = null;
-        int bestEdits = 1 + Math.max(1, given.length() / 3);
-        for (String candidate : known) {
-            int edits = edits(given, candidate);
-            if (edits < bestEdits && candidate.length() > 2) {
-                best = candidate;
-                bestEdits = edits;
-            }
-        }
-        return best;
-    }
-
-    /** How many insertions, deletions, replacements and swaps of neighbours turn one word into the other. */
-    private static int edits(String from, String to) {
-        int[][] cost = new int[from.length() + 1][to.length() + 1];
-        for (int i = 0; i <= from.length(); i++) {
-            for (int j = 0; j <= to.length(); j++) {
-                if (i == 0 || j == 0) {
-                    cost[i][j] = i + j;
-                    continue;
-                }
-                int changed = from.charAt(i - 1) == to.charAt(j - 1) ? 0 : 1;
-                cost[i][j] = Math.min(cost[i - 1][j - 1] + changed, 1 + Math.min(cost[i - 1][j], cost[i][j - 1]));
-                if (i > 1
-                        && j > 1
-                        && from.charAt(i - 1) == to.charAt(j - 2)
-                        && from.charAt(i - 2) == to.charAt(j - 1)) {
-                    cost[i][j] = Math.min(cost[i][j], cost[i - 2][j - 2] + 1);
-                }
-            }
-        }
-        return cost[from.length()][to.length()];
     }
 }

@@ -2,11 +2,11 @@ package io.blockdb.cli.frame;
 
 import io.blockdb.cli.database.DatabaseSource;
 import io.blockdb.cli.database.Figures;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -2,10 +2,10 @@ package io.blockdb.cli.frame;
 
 import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.remote.Credentials;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.cli.remote.UrlTransport;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.InvalidPathException;

@@ -2,8 +2,9 @@ package io.blockdb.cli.frame;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.NoDatabaseException;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -37,7 +38,7 @@ public final class TableOption {
 
     /** The table to read from. */
     public TableName toRead() {
-        return name == null ? root().session().table() : parse(name);
+        return name == null ? root().session().table() : TableNames.parse(name);
     }
 
     /**
@@ -47,9 +48,9 @@ public final class TableOption {
      */
     public TableName toWrite() {
         if (name == null) {
-            return parseWritable(root().session().table().toString());
+            return TableNames.parseWritable(root().session().table().toString());
         }
-        TableName table = parseWritable(name);
+        TableName table = TableNames.parseWritable(name);
         if (attached && !isThere(table)) {
             throw new UsageException("'-t" + name + "' is read as -t " + name + ", but there is no table '" + name
                     + "'. To create the table, write '-t " + name
@@ -76,23 +77,5 @@ public final class TableOption {
         } catch (IOException e) {
             return true; // the command will fail the same way and report it
         }
-    }
-
-    /** The table of that name. */
-    public static TableName parse(String name) {
-        try {
-            return TableName.of(name);
-        } catch (IllegalArgumentException e) {
-            throw new UsageException(String.valueOf(e.getMessage()));
-        }
-    }
-
-    /** The table of that name, which must not be a system table. */
-    public static TableName parseWritable(String name) {
-        TableName table = parse(name);
-        if (table.isSystem()) {
-            throw new UsageException("table '" + name + "': names that begin with _ are reserved, and read-only");
-        }
-        return table;
     }
 }

@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.output.Messages;
 import io.blockdb.db.TableInfo;
+import io.blockdb.text.Spelling;
 import java.io.IOException;
 import java.util.List;
 
@@ -21,7 +22,7 @@ public final class UnknownTable {
                 .map(TableName::toString)
                 .toList();
         if (!known.contains(name.toString())) {
-            String nearest = Mistyped.nearest(name.toString(), known);
+            String nearest = Spelling.nearest(name.toString(), known);
             messages.note(
                     "there is no table '" + name + "'" + (nearest == null ? "" : " (did you mean '" + nearest + "'?)"));
         }

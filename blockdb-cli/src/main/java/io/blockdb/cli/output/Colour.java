@@ -1,5 +1,6 @@
 package io.blockdb.cli.output;
 
+import io.blockdb.text.UsageException;
 import java.util.Locale;
 
 /** The choice of {@code --color}. */

@@ -6,6 +6,7 @@ import io.blockdb.db.DatabaseInUseException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.text.Text;
 import java.io.EOFException;
 import java.io.FileNotFoundException;
 import java.io.IOException;
@@ -143,10 +144,5 @@ public record Failure(int code, String message, boolean bare) {
             return "unexpected end of the data";
         }
         return message == null ? thrown.toString() : message;
-    }
-
-    /** The message for a key that holds another value. */
-    public static String alreadyExists(String key) {
-        return "Key '" + key + "' already exists. BlockDB is append-only and does not allow updates.";
     }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.cli.output;
 
+import io.blockdb.text.Text;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 

@@ -1,5 +1,6 @@
 package io.blockdb.cli.output;
 
+import io.blockdb.text.Sizes;
 import java.util.Locale;
 
 /**

@@ -1,5 +1,6 @@
 package io.blockdb.cli.output;
 
+import io.blockdb.text.Text;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;

@@ -1,5 +1,6 @@
 package io.blockdb.cli.output;
 
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

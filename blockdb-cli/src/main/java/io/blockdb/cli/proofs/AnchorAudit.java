@@ -1,15 +1,15 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.Messages;
-import io.blockdb.cli.output.Text;
 import io.blockdb.cli.proofs.AuditResult.Mark;
 import io.blockdb.cli.proofs.AuditResult.Source;
 import io.blockdb.cli.proofs.AuditResult.Verdict;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ProofException;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.LinkedHashMap;

@@ -1,12 +1,12 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.Style;
-import io.blockdb.cli.output.Text;
 import io.blockdb.proof.Checkpoint;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -2,10 +2,10 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.KeyRotation;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

@@ -2,11 +2,11 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.Failure;
-import io.blockdb.cli.output.Sizes;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.UsageException;
 import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.Receipt;
+import io.blockdb.text.UsageException;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,5 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.RootClaim;
@@ -9,6 +8,7 @@ import io.blockdb.db.VerifyProgress;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.ShardLayout;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,14 +3,14 @@ package io.blockdb.cli.proofs;
 import static io.blockdb.cli.proofs.CheckReceiptCommand.exactly;
 
 import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.frame.TimeToLive;
 import io.blockdb.cli.output.Column;
-import io.blockdb.cli.output.Counts;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Text;
+import io.blockdb.text.TimeToLive;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Collectors;

@@ -1,13 +1,13 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.output.Messages;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.Signer;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.text.UsageException;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -5,18 +5,12 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Verification;
 import io.blockdb.cli.frame.Attached;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Encoding;
-import io.blockdb.cli.frame.Limits;
 import io.blockdb.cli.frame.RemoteSource;
 import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
-import io.blockdb.cli.output.Sizes;
-import io.blockdb.cli.output.Text;
 import io.blockdb.cli.output.TimeTaken;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyProgress;
@@ -28,6 +22,13 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Encoding;
+import io.blockdb.text.Limits;
+import io.blockdb.text.Sizes;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -256,7 +257,7 @@ public final class VerifyCommand extends BaseCommand {
         if (from > 0 && !checkpoints.isEmpty()) {
             throw new UsageException("--checkpoint needs all blocks: it cannot be combined with --from");
         }
-        TableName name = of == null ? session().table() : TableOption.parse(of);
+        TableName name = of == null ? session().table() : TableNames.parse(of);
         if (only != null) {
             scope = scope.withKey(
                     name, Limits.key((keyEncoding == null ? Encoding.TEXT : keyEncoding).decode("KEY", only)));

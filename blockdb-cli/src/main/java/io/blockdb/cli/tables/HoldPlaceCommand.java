@@ -1,12 +1,13 @@
 package io.blockdb.cli.tables;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Encoding;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
+import io.blockdb.text.Encoding;
+import io.blockdb.text.TableNames;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ final class HoldPlaceCommand extends BaseCommand {
         OutputFormat format = format();
         byte[] keys =
                 prefix == null ? new byte[0] : (encoding == null ? Encoding.TEXT : encoding).decode("--prefix", prefix);
-        Operation hold = new Operation.PlaceHold(name, TableOption.parseWritable(table), keys, reason);
+        Operation hold = new Operation.PlaceHold(name, TableNames.parseWritable(table), keys, reason);
         Commit commit = database().signing(db -> db.define(hold));
         String sentence = commit.existing() ? "Hold %s already stands" : "Successfully placed hold %s";
         TableChange.print(out(), format, sentence.formatted(name), "hold", name, commit);

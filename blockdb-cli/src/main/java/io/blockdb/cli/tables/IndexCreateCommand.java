@@ -3,13 +3,14 @@ package io.blockdb.cli.tables;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
-import io.blockdb.cli.output.Counts;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
-import io.blockdb.cli.output.Text;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
+import io.blockdb.text.Counts;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +57,7 @@ final class IndexCreateCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        TableName of = TableOption.parseWritable(table);
+        TableName of = TableNames.parseWritable(table);
         Commit commit = database().writing(db -> {
             Commit declared = db.define(new Operation.CreateIndex(of, name, String.join(", ", fields), unique));
             try (ProgressBar bar = new ProgressBar(session(), "Indexing")) {

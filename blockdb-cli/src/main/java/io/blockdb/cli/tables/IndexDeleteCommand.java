@@ -5,9 +5,10 @@ import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.Text;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -33,7 +34,7 @@ final class IndexDeleteCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        TableName of = TableOption.parseWritable(table);
+        TableName of = TableNames.parseWritable(table);
         Commit commit = database().writing(db -> db.define(new Operation.DeleteIndex(of, name)));
         TableChange.print(
                 out(), format, "Successfully deleted index %s".formatted(Text.printable(name)), table, commit);

@@ -5,12 +5,13 @@ import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.proofs.ProvedRead;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.service.TableDefinitions;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -71,7 +72,7 @@ final class TableAlterCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        TableName table = TableOption.parseWritable(name);
+        TableName table = TableNames.parseWritable(name);
         if (erasable == null && proved == null && !retention.given()) {
             throw new UsageException("say what to change: --erasable, --keep, --erase-after or --proved");
         }

@@ -2,16 +2,16 @@ package io.blockdb.cli.tables;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
-import io.blockdb.cli.output.Text;
-import io.blockdb.cli.output.UsageException;
 import io.blockdb.cli.proofs.ProvedRead;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.service.TableDefinitions;
+import io.blockdb.text.TableNames;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -79,7 +79,7 @@ final class TableCreateCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        TableName table = TableOption.parseWritable(name);
+        TableName table = TableNames.parseWritable(name);
         TablePolicy chosen = policy(policy);
         if (!erasable
                 && !Objects.requireNonNullElse(retention.eraseAfter(), Duration.ZERO)

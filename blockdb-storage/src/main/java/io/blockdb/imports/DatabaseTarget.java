@@ -1,0 +1,58 @@
+package io.blockdb.imports;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Operation;
+import io.blockdb.rows.OperationLine;
+import io.blockdb.rows.TableLine;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/** The database that an import writes to. */
+public final class DatabaseTarget implements ImportTarget {
+    private final ImportDatabase db;
+    private final TablePolicies policies;
+    private Written written;
+
+    /** @param written the entries that this run of the import wrote before it was interrupted */
+    public DatabaseTarget(ImportDatabase db, Written written) {
+        this.db = db;
+        this.policies = new TablePolicies(db);
+        this.written = written;
+    }
+
+    @Override
+    public boolean create(TableLine table) throws IOException {
+        policies.forget();
+        return !db.define(new Operation.CreateTable(table.table(), table.policy(), table.erasable()))
+                .existing();
+    }
+
+    @Override
+    public boolean isVersioned(TableName table) throws IOException {
+        return policies.isVersioned(table);
+    }
+
+    @Override
+    public List<Integer> unchanged(List<OperationLine> operations) throws IOException {
+        return new UnchangedRows(db, policies).find(operations);
+    }
+
+    @Override
+    public List<Boolean> write(ImportBatch batch) throws IOException {
+        Commit commit = db.write(batch.writes());
+        if (!commit.existing()) {
+            written = written.and(commit);
+            return List.of();
+        }
+        return IntStream.range(0, batch.operations().size())
+                .mapToObj(i -> written.contains(commit, i))
+                .toList();
+    }
+
+    @Override
+    public List<Boolean> wrote(List<OperationLine> stored) throws IOException {
+        return written.contains(db, stored);
+    }
+}

@@ -1,0 +1,77 @@
+package io.blockdb.imports;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.imports.ShownLines.Outcome;
+import io.blockdb.rows.ColumnType;
+import io.blockdb.rows.Layout;
+import io.blockdb.rows.OperationLine;
+import io.blockdb.rows.TableSearch;
+import io.blockdb.text.Text;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/** Writes the parts of an import's report, which are the same for the command line and the server. */
+public final class ImportJson {
+    private ImportJson() {}
+
+    /** Writes the fields that say how the file is read. */
+    public static void layout(JsonGenerator json, Layout layout) throws IOException {
+        json.writeStringField("format", layout.format().toString());
+        json.writeStringField("encoding", layout.encoding().name());
+        TableSearch.Table table = layout.table();
+        if (table != null) {
+            json.writeStringField(
+                    "separator", Character.toString(table.dialect().separator()));
+            json.writeNumberField("header_line", table.line());
+            json.writeObjectFieldStart("columns");
+            for (Map.Entry<String, ColumnType> column : layout.columns().entrySet()) {
+                json.writeStringField(column.getKey(), column.getValue().toString());
+            }
+            json.writeEndObject();
+        }
+    }
+
+    /** Writes an element of {@code rows}. */
+    public static void row(JsonGenerator json, Outcome outcome) throws IOException {
+        json.writeStartObject();
+        json.writeNumberField("line", outcome.line());
+        json.writeStringField("action", outcome.action());
+        OperationLine operation = outcome.operation();
+        if (operation == null) {
+            json.writeStringField("reason", outcome.reason());
+        } else {
+            String key = Text.decode(operation.key());
+            String value = Text.decode(operation.value());
+            json.writeStringField("table", operation.table().toString());
+            if (key != null && value != null) {
+                json.writeStringField("key", key);
+                json.writeStringField("value", value);
+                json.writeStringField("encoding", "text");
+            } else {
+                json.writeBinaryField("key", operation.key());
+                json.writeBinaryField("value", operation.value());
+                json.writeStringField("encoding", "base64");
+            }
+        }
+        json.writeEndObject();
+    }
+
+    /**
+     * Writes the fields of the summary.
+     *
+     * @param stoppedAt the line at which a strict import stops; 0: it does not
+     * @param gaps what a dry run could not check
+     */
+    public static void summary(JsonGenerator json, Importer importer, long stoppedAt, List<String> gaps)
+            throws IOException {
+        json.writeNumberField("lines", importer.lines());
+        json.writeNumberField("imported", importer.imported());
+        json.writeNumberField("existing", importer.existing());
+        json.writeNumberField("failed", importer.failed());
+        json.writeNumberField("expired", importer.expired());
+        json.writeNumberField("stopped_at_line", stoppedAt);
+        json.writeFieldName("not_checked");
+        json.writeArray(gaps.toArray(new String[0]), 0, gaps.size());
+    }
+}

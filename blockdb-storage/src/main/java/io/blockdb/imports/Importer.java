@@ -1,0 +1,274 @@
+package io.blockdb.imports;
+
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.rows.InputLine;
+import io.blockdb.rows.OperationLine;
+import io.blockdb.rows.OtherLine;
+import io.blockdb.rows.TableLine;
+import io.blockdb.text.Counts;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes the batches of an import to its target.
+ *
+ * <p>If a batch is refused, it is written again without the operations that the refusal names, until it is accepted. So
+ * all valid operations of a batch are committed together. Their request id says how far the import has come, and keeps
+ * a batch from being written twice.
+ *
+ * <p>If a write-once table already has the key and value of a line, another import wrote them, or an earlier line of
+ * this import did. The second case is a failure: the line may be another event that only looks the same, such as a
+ * second purchase. {@link ImportTarget#wrote} tells the cases apart, and for recent lines
+ * {@link ImportBatch#earlier}.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class Importer {
+    /** Gets the progress and the failures of an import. */
+    public interface Listener {
+        /** A line was left out. */
+        void failed(long line, String reason);
+
+        /** A line was not written, and that is no failure. */
+        void skipped(OtherLine line);
+
+        /** Everything up to the end of this batch was handled. It has lost its refused operations. */
+        void reached(ImportBatch batch) throws IOException;
+    }
+
+    /** Makes the request ids that say how far the import has come. */
+    public interface Journal {
+        /**
+         * The id of a batch.
+         *
+         * @param failed how many lines up to its end could not be written
+         * @param firstFailed number of the first of these; 0: there is none
+         */
+        byte[] requestId(ImportBatch batch, long failed, long firstFailed);
+    }
+
+    /** A line cannot be written, and the import is strict. */
+    public static final class StoppedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final long line;
+        private final String reason;
+
+        StoppedException(long line, String reason) {
+            super("line " + line + ": " + reason);
+            this.line = line;
+            this.reason = reason;
+        }
+
+        public long line() {
+            return line;
+        }
+
+        public String reason() {
+            return reason;
+        }
+    }
+
+    private final ImportTarget target;
+    private final @Nullable Journal journal;
+    private final boolean strict;
+    private final boolean skipUnchanged;
+    private final Listener listener;
+
+    private long lines;
+    private long imported;
+    private long existing;
+    private long expired;
+    private long failed;
+    private long firstFailed;
+    private long linesEnded;
+
+    /**
+     * @param journal null: batches have no request ids
+     * @param strict whether to stop at the first line that cannot be written
+     * @param skipUnchanged whether to leave out operations that change nothing in a versioned table
+     */
+    public Importer(
+            ImportTarget target, @Nullable Journal journal, boolean strict, boolean skipUnchanged, Listener listener) {
+        this.target = target;
+        this.journal = journal;
+        this.strict = strict;
+        this.skipUnchanged = skipUnchanged;
+        this.listener = listener;
+    }
+
+    /** Takes over the failures of the interrupted import that this one continues. */
+    public void continueAfter(long failedBefore, long firstFailedBefore) {
+        failed = failedBefore;
+        firstFailed = firstFailedBefore;
+    }
+
+    /** Lines read, without blank ones. */
+    public long lines() {
+        return lines;
+    }
+
+    /** Operations that were written. */
+    public long imported() {
+        return imported;
+    }
+
+    /** Operations whose entries were already there. */
+    public long existing() {
+        return existing;
+    }
+
+    /** Lines left out because their entries have expired. */
+    public long expired() {
+        return expired;
+    }
+
+    /**
+     * Lines left out because they cannot be written, including those of the interrupted import that this one continues.
+     */
+    public long failed() {
+        return failed;
+    }
+
+    /** Number of the last line that was handled. */
+    public long linesEnded() {
+        return linesEnded;
+    }
+
+    /** The counts, for people. */
+    public String summary() {
+        return "imported %s, already there %s, failed %s%s"
+                .formatted(
+                        Counts.format(imported),
+                        Counts.format(existing),
+                        Counts.format(failed),
+                        expired == 0 ? "" : ", expired " + Counts.format(expired));
+    }
+
+    /**
+     * Writes a batch.
+     *
+     * @throws StoppedException if the import is strict and a line cannot be written; then nothing of the batch was
+     *     written
+     */
+    public void write(ImportBatch batch) throws IOException {
+        for (ImportBatch.Refused refused : batch.refused()) {
+            fail(refused.line(), refused.reason());
+        }
+        batch.skipped().forEach(listener::skipped);
+        TableLine table = batch.table();
+        if (table != null) {
+            create(table);
+        }
+        if (skipUnchanged && !batch.operations().isEmpty()) {
+            List<Integer> same = target.unchanged(batch.operations());
+            same.forEach(number -> alreadyThere(batch.operations().get(number)));
+            batch.leaveOut(same);
+        }
+        while (!batch.operations().isEmpty() && !commit(batch)) {
+            // commit() removed what was refused; try the rest.
+        }
+        lines += batch.lines();
+        expired += batch.expired();
+        linesEnded = Math.max(linesEnded, batch.linesEnded());
+        listener.reached(batch);
+    }
+
+    private void create(TableLine table) throws IOException {
+        try {
+            if (target.create(table)) {
+                imported++;
+            } else {
+                alreadyThere(table);
+            }
+        } catch (RefusedException e) {
+            fail(table.line(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    private boolean commit(ImportBatch batch) throws IOException {
+        List<OperationLine> operations = batch.operations();
+        if (journal != null) {
+            batch.writes().requestId(journal.requestId(batch, failed, firstFailed));
+        }
+        try {
+            List<Boolean> own = target.write(batch);
+            imported += own.isEmpty() ? operations.size() : 0;
+            for (int i = 0; i < own.size(); i++) {
+                countExisting(batch, operations.get(i), own.get(i));
+            }
+            return true;
+        } catch (RefusedException e) {
+            batch.leaveOut(refused(batch, e));
+            return false;
+        }
+    }
+
+    /** Counts the refused operations and returns their numbers. */
+    private List<Integer> refused(ImportBatch batch, RefusedException e) throws IOException {
+        List<OperationLine> operations = batch.operations();
+        List<Integer> named = new ArrayList<>(e.operations());
+        for (int i = 0; named.isEmpty() && i < operations.size(); i++) {
+            named.add(i);
+        }
+        named.sort(null);
+        if (e.reason() == Reason.PARTLY_STORED) {
+            countExisting(batch, named.stream().map(operations::get).toList());
+            return named;
+        }
+        for (int number : named) {
+            OperationLine operation = operations.get(number);
+            if (e.reason() == Reason.EXPIRED) {
+                expired++;
+                listener.skipped(OtherLine.skipped(operation.line(), ImportBatch.EXPIRED));
+            } else {
+                fail(operation.line(), operation.complaint(e));
+            }
+        }
+        return named;
+    }
+
+    /** Counts operations whose entries are already there. */
+    private void countExisting(ImportBatch batch, List<OperationLine> operations) throws IOException {
+        List<Boolean> own = target.wrote(operations);
+        for (int i = 0; i < operations.size(); i++) {
+            countExisting(batch, operations.get(i), own.get(i));
+        }
+    }
+
+    /**
+     * Counts an operation whose entry is already there.
+     *
+     * @param own whether this import wrote the existing entry
+     */
+    private void countExisting(ImportBatch batch, OperationLine operation, boolean own) throws IOException {
+        long earlier = batch.earlier(operation);
+        boolean repeated = earlier != 0 || own;
+        // A versioned table accepts every put. If an entry is already there, its batch was sent before.
+        if (!repeated || target.isVersioned(operation.table())) {
+            alreadyThere(operation);
+            return;
+        }
+        fail(
+                operation.line(),
+                "%s has the same key and value, and only one of them is written; {#line} in --key-template gives each row its own key"
+                        .formatted(earlier == 0 ? "an earlier line" : "line " + earlier));
+    }
+
+    private void alreadyThere(InputLine line) {
+        existing++;
+        listener.skipped(OtherLine.skipped(line.line(), "it is already there"));
+    }
+
+    private void fail(long line, String reason) {
+        if (strict) {
+            throw new StoppedException(line, reason);
+        }
+        failed++;
+        firstFailed = firstFailed == 0 ? line : Math.min(firstFailed, line);
+        listener.failed(line, reason);
+    }
+}

@@ -1,0 +1,255 @@
+package io.blockdb.rows;
+
+import io.blockdb.base.TableName;
+import io.blockdb.input.InputException;
+import io.blockdb.input.JsonInput;
+import io.blockdb.input.KeyTemplate;
+import io.blockdb.text.UsageException;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out how a file must be read, and opens it so.
+ *
+ * <p>Threading: one thread at a time.
+ */
+public final class ImportedFile {
+    /** The line below the header in a table that is drawn with characters, as psql prints it. */
+    private static final Pattern DRAWN = Pattern.compile("[+|]?[ :-]*--[ :-]*[+|][ +|:-]*");
+
+    private static final int DRAWN_LINES = 10;
+
+    private final FileOptions options;
+    private final int rowMax;
+    private @Nullable InputText text;
+    private @Nullable Layout layout;
+    /** Checks the text before anything is written; null if only its encoding is checked. */
+    private @Nullable ContentCheck furtherCheck;
+    /** What was recognized in the file and decides how it is read. */
+    private final List<String> found = new ArrayList<>();
+
+    /** @param rowMax the length of the longest row of CSV or TSV */
+    public ImportedFile(FileOptions options, int rowMax) {
+        this.rowMax = rowMax;
+        this.options = options;
+    }
+
+    /**
+     * Opens the file as a sequence of operations.
+     *
+     * @param file the name that the user gave; {@code -} is standard input
+     * @param name the table of operations that name no table
+     * @throws UsageException if the file cannot be read, or can be read in two ways
+     */
+    public OperationInput open(LineSource source, String file, TableName name, InstantSource clock) throws IOException {
+        KeyTemplate key = options.template();
+        DataFormat format = options.formatOf(file);
+        TableSearch.Shape shape = options.shape(format);
+        if (key == null && !options.types().names().isEmpty()) {
+            throw new UsageException("--type needs --key or --key-template");
+        }
+        found.clear();
+        furtherCheck = null;
+        try {
+            InputText opened = InputText.open(source, options.encoding());
+            text = opened;
+            if (!opened.charset().equals(StandardCharsets.UTF_8)) {
+                found.add("encoding " + opened.charset());
+            }
+            layout = new Layout(format, opened.charset(), null, List.of(), List.of());
+            OperationInput operations = format == DataFormat.JSONL
+                    ? objects(opened, key, name, clock)
+                    : rows(opened, shape, key, name, clock);
+            // A pipe cannot be read twice. The beginning of a table can be checked, but not that of a JSON text.
+            if (furtherCheck != null && !source.isFile() && (opened.whole() || format != DataFormat.JSONL)) {
+                furtherCheck.read(new ByteArrayInputStream(opened.head()));
+            }
+            return operations;
+        } catch (UsageException e) {
+            throw about(file, e);
+        }
+    }
+
+    private static UsageException about(String file, UsageException e) {
+        return new UsageException((file.equals("-") ? "standard input" : file) + ": " + e.getMessage());
+    }
+
+    /**
+     * Reads the whole file once more, to check it before anything is written.
+     *
+     * @param again the same file, from its beginning
+     * @throws UsageException if the text does not fit the encoding, is not valid JSON, or has a cell that can
+     *     mean two things
+     */
+    public void check(String file, InputStream again) throws IOException {
+        if (text == null) {
+            throw new IllegalStateException("the file is not open");
+        }
+        try {
+            text.check(LineSource.unpacked(file, again), furtherCheck == null ? content -> {} : furtherCheck);
+        } catch (UsageException e) {
+            throw about(file, e);
+        }
+    }
+
+    private OperationInput objects(InputText opened, @Nullable KeyTemplate key, TableName name, InstantSource clock)
+            throws IOException {
+        refuseRows(opened);
+        if (isDocument(opened)) {
+            found.add("document");
+            furtherCheck = new JsonDocument(key == null ? Set.of("key") : fields(key))::check;
+        }
+        JsonOperations.Mapping mapping = key == null
+                ? new OperationParser(name, clock)::parseAny
+                : new KeyedLines(name, key, options.valueField());
+        return new JsonOperations(new JsonInput(opened.content()), mapping);
+    }
+
+    /** The fields that the key and the value need. */
+    private Set<String> fields(KeyTemplate key) {
+        Set<String> fields = new LinkedHashSet<>();
+        key.parts().stream().filter(KeyTemplate.Part::isField).forEach(part -> fields.add(part.text()));
+        if (options.valueField() != null) {
+            fields.add(options.valueField());
+        }
+        return fields;
+    }
+
+    /**
+     * Whether the file is one JSON text, such as an array or an object over several lines, and not an object per line.
+     */
+    private static boolean isDocument(InputText opened) throws IOException {
+        try (JsonInput head = new JsonInput(new ByteArrayInputStream(opened.head()))) {
+            return head.next() && (head.isDocument() || head.offset() == opened.head().length && isNested(head.text()));
+        } catch (InputException e) {
+            throw new UsageException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static boolean isNested(String object) {
+        return object.indexOf('{', 1) > 0 || object.indexOf('[', 1) > 0;
+    }
+
+    /** Refuses CSV and TSV in a file whose name does not say so. Read as JSON, each line would be an error. */
+    private void refuseRows(InputText opened) {
+        String first = opened.firstLine();
+        boolean json = new String(opened.head(), StandardCharsets.UTF_8)
+                .lines()
+                .map(line -> line.replace("\ufeff", "").strip())
+                .anyMatch(line -> line.startsWith("{") || line.startsWith("["));
+        if (!json && Dialect.SEPARATORS.stream().anyMatch(each -> first.indexOf(each) >= 0)) {
+            boolean tabs = first.indexOf('\t') >= 0;
+            throw new UsageException("expected JSON objects, found '" + shortened(first) + "': this looks like "
+                    + (tabs ? "TSV: --format tsv" : "CSV: --format csv"));
+        }
+    }
+
+    private static String shortened(String line) {
+        return line.length() <= 40 ? line : line.substring(0, 40) + "...";
+    }
+
+    private OperationInput rows(
+            InputText opened, TableSearch.Shape shape, @Nullable KeyTemplate key, TableName name, InstantSource clock)
+            throws IOException {
+        String first = opened.firstLine();
+        if (first.matches("\\[?\\s*\\{\\s*(\".*|)") || first.equals("[")) {
+            throw new UsageException("this looks like JSON: --format jsonl");
+        }
+        if (new String(opened.head(), StandardCharsets.UTF_8)
+                .lines()
+                .limit(DRAWN_LINES)
+                .anyMatch(DRAWN.asMatchPredicate())) {
+            throw new UsageException("this is a table drawn with characters, for people to read:"
+                    + " 'psql --csv' and 'mysql -B' write tables for programs");
+        }
+        Set<String> named = key == null ? Set.of("key") : fields(key);
+        Set<String> wanted = named.isEmpty() ? Set.copyOf(options.types().names()) : named;
+        TableSearch.Table table = new TableSearch(
+                        opened.head(),
+                        shape,
+                        header -> key == null
+                                ? ExportedRows.fits(header)
+                                : wanted.stream().allMatch(header::has))
+                .find();
+        if (table.line() != 1 || !table.dialect().equals(shape.usual() == ',' ? Dialect.CSV : Dialect.EXPORTED_TSV)) {
+            found.add("line " + table.line() + ", " + table.dialect());
+        }
+        Header header = table.header();
+        RowMapping mapping = key == null
+                ? new ExportedRows(name, clock, header)
+                : new KeyedRows(
+                        name, header, key, options.valueField(), options.types().columns(header));
+        // Somebody who writes --key 1 may mean the first column of a file without a header.
+        if (table.line() > 0 && shape.headerLine() == 0 && wanted.stream().allMatch(Cells::isFigure)) {
+            HeaderCheck.require(table);
+        }
+        List<TypedColumn> typed = options.types().columns(header);
+        Totals totals = key == null ? null : new Totals(header, table.body());
+        layout = new Layout(
+                layout().format(), opened.charset(), table, typed, opened.titles(table.lines(), table.line()));
+        if (key != null && !typed.isEmpty()) {
+            RowMapping checked = new KeyedRows(name, header, key, options.valueField(), typed);
+            furtherCheck = content -> refuseUndecided(rows(content, table, checked, totals));
+        }
+        return rows(opened.content(), table, mapping, totals);
+    }
+
+    private RowOperations rows(
+            InputStream content, TableSearch.Table table, RowMapping mapping, @Nullable Totals totals)
+            throws IOException {
+        DelimitedInput rows = new DelimitedInput(content, table.dialect(), DelimitedInput.READ_SIZE, rowMax);
+        rows.skipTo(table.offset(), table.lines());
+        return new RowOperations(rows, table, mapping, totals, options.footer());
+    }
+
+    private static void refuseUndecided(OperationInput rows) throws IOException {
+        while (rows.next()) {
+            try {
+                rows.read();
+            } catch (UndecidedException e) {
+                throw new UsageException("line " + rows.line() + ": " + e.getMessage() + "; nothing was written");
+            } catch (UsageException e) {
+                // Only this row fails. The import reports it.
+            }
+        }
+    }
+
+    /** How the file that was opened last is read. */
+    public Layout layout() {
+        return Objects.requireNonNull(layout);
+    }
+
+    /** Everything that decides how cells are converted; empty if none is. */
+    public String typeMeaning() {
+        return options.types().meaning(layout().typed());
+    }
+
+    /** Everything that decides how a line is split. An interrupted import continues only if all of this is the same. */
+    public List<String> meaning(String file, TableName name) {
+        List<String> meaning = new ArrayList<>(Arrays.asList(
+                options.formatOf(file).toString(),
+                name.toString(),
+                "key " + options.keyField(),
+                "template " + options.keyTemplate(),
+                "value " + options.valueField()));
+        if (options.pad()) {
+            meaning.add("pad");
+        }
+        if (options.columns() != null) {
+            meaning.add("columns " + options.columns());
+        }
+        meaning.addAll(found);
+        return meaning;
+    }
+}

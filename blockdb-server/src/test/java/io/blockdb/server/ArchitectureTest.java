@@ -68,7 +68,15 @@ class ArchitectureTest {
             Map.entry(".net", List.of("org.eclipse.jetty..")),
             Map.entry(
                     ".http.routes",
-                    List.of("io.javalin..", "jakarta.servlet..", JSON, "io.blockdb.locks", "io.blockdb.input")),
+                    List.of(
+                            "io.javalin..",
+                            "jakarta.servlet..",
+                            JSON,
+                            "io.blockdb.locks",
+                            "io.blockdb.input",
+                            "io.blockdb.text",
+                            "io.blockdb.rows",
+                            "io.blockdb.imports")),
             Map.entry(".http", List.of("io.javalin..", "org.eclipse.jetty..", "jakarta.servlet..", "kotlin..", JSON)),
             Map.entry(".http.json", List.of("com.fasterxml.jackson..")),
             Map.entry(".transactions", List.of("io.blockdb.locks")),

@@ -121,7 +121,7 @@ public final class ImportBatch {
     }
 
     @Nullable
-    TableLine table() {
+    public TableLine table() {
         return table;
     }
 

@@ -57,20 +57,17 @@ public final class ImportJson {
         json.writeEndObject();
     }
 
-    /**
-     * Writes the fields of the summary.
-     *
-     * @param stoppedAt the line at which a strict import stops; 0: it does not
-     * @param gaps what a dry run could not check
-     */
-    public static void summary(JsonGenerator json, Importer importer, long stoppedAt, List<String> gaps)
-            throws IOException {
+    /** Writes the fields that count the lines. */
+    public static void counts(JsonGenerator json, Importer importer) throws IOException {
         json.writeNumberField("lines", importer.lines());
         json.writeNumberField("imported", importer.imported());
         json.writeNumberField("existing", importer.existing());
         json.writeNumberField("failed", importer.failed());
         json.writeNumberField("expired", importer.expired());
-        json.writeNumberField("stopped_at_line", stoppedAt);
+    }
+
+    /** Writes the field that names what a dry run could not check. */
+    public static void notChecked(JsonGenerator json, List<String> gaps) throws IOException {
         json.writeFieldName("not_checked");
         json.writeArray(gaps.toArray(new String[0]), 0, gaps.size());
     }

@@ -59,16 +59,16 @@ public record FileOptions(
                 format == DataFormat.TSV ? '\t' : ',',
                 escapes,
                 headerLine == null ? 0 : headerLine,
-                columns == null ? null : names(columns),
+                columns == null ? null : items("--columns", "names such as id,text,amount", columns),
                 pad);
     }
 
-    /** Parses the names in {@code --columns}, which are a row of CSV. */
-    private static List<String> names(String given) throws IOException {
+    /** Parses the value of an option that is a row of CSV. */
+    public static List<String> items(String option, String expected, String given) throws IOException {
         byte[] row = given.getBytes(StandardCharsets.UTF_8);
         try (DelimitedInput names = new DelimitedInput(new ByteArrayInputStream(row), Dialect.CSV)) {
             if (!names.next() || names.problem() != null) {
-                throw new UsageException("--columns: expected names such as id,text,amount, found '" + given + "'");
+                throw new UsageException(option + ": expected " + expected + ", found '" + given + "'");
             }
             List<String> columns = new ArrayList<>();
             for (int i = 0; i < names.count(); i++) {

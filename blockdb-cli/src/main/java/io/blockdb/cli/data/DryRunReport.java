@@ -113,7 +113,9 @@ final class DryRunReport {
             return;
         }
         json.writeEndArray();
-        ImportJson.summary(json, importer, stoppedAt, gaps);
+        ImportJson.counts(json, importer);
+        json.writeNumberField("stopped_at_line", stoppedAt);
+        ImportJson.notChecked(json, gaps);
         json.writeEndObject();
         json.flush();
         out.line("");

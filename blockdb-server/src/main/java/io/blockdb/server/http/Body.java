@@ -99,7 +99,7 @@ public final class Body {
      *
      * @param tooSlow the answer to a body that takes longer than the timeout
      */
-    static Handler ofAnyType(int bytesMax, Duration timeout, Supplier<Problem> tooSlow, Handler next) {
+    public static Handler ofAnyType(int bytesMax, Duration timeout, Supplier<Problem> tooSlow, Handler next) {
         return ctx -> {
             Body body = new Body(ctx, bytesMax, timeout, tooSlow);
             if (body.read()) {

@@ -391,16 +391,17 @@ class OpenApiAnswersTest {
         Asking.Request request = ask(id);
         switch (name) {
             case "prefix", "from", "to", "key" -> {
-                if (type.equals("string") && !id.equals("ingest")) {
+                if (type.equals("string") && !id.equals("ingest") && !id.equals("importFile")) {
                     request.with("encoding", "base64");
                 }
                 request.with(name, "{");
             }
-            case "table", "refused" -> request.with(name, "t".repeat(256));
+            case "table", "refused", "file" -> request.with(name, "t".repeat(256));
             default -> request.with(name, "no such thing");
         }
         Answer answer = request.expect(400);
-        assertTrue(answer.field("message").contains(name), () -> id + " " + name + ": " + answer);
+        // An import names its options as the command line does.
+        assertTrue(answer.field("message").replace('-', '_').contains(name), () -> id + " " + name + ": " + answer);
     }
 
     /** Checks that bodies accept exactly the fields in the description. */

@@ -108,6 +108,7 @@ class RightsTest {
                     rows(WRITES, "DELETE /api/v1/keys/<key>?table=t", "DELETE /{table}/key/<key>"),
                     rows(WRITES, "POST /api/v1/put " + PUT, "POST /api/v1/batch {\"operations\":[" + PUT + "]}"),
                     rows(WRITES, "POST /api/v1/ingest/{table}?key=id {\"id\":\"secret\"}"),
+                    rows(WRITES, "POST /api/v1/import?table=t&key=id {\"id\":\"own\"}"),
                     rows(WRITES, "PUT /{table}/key/<key> {\"value\":\"secret\"}"),
                     rows(WRITES, "POST /api/v1/tx/{tx_id}/put " + PUT, "POST /api/v1/tx/{tx_id}/delete " + KEY),
                     rows(AUDITS, "GET /api/v1/ledger/blocks", "GET /api/v1/ledger/blocks/{height}", "POST /verify"),

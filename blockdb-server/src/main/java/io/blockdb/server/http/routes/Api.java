@@ -77,6 +77,7 @@ public record Api(
         List<Route> routes = Stream.of(
                         writes.routes(),
                         new IngestResource(answers, config.limits(), timeout, memory).routes(),
+                        new ImportResource(ledgers.reports(), config.limits(), timeout, memory).routes(),
                         new ReadResource(targets, reading, ledgers.proofs()).routes(),
                         new ScanResource(targets, reading).routes(),
                         new FindResource(targets, reading, timeout).routes(),

@@ -1,0 +1,167 @@
+package io.blockdb.server.http.routes;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.imports.Batches;
+import io.blockdb.imports.DatabaseTarget;
+import io.blockdb.imports.ImportBatch;
+import io.blockdb.imports.Importer;
+import io.blockdb.imports.Rehearsal;
+import io.blockdb.imports.Written;
+import io.blockdb.rows.FileOptions;
+import io.blockdb.rows.ImportedFile;
+import io.blockdb.rows.LineSource;
+import io.blockdb.rows.OperationInput;
+import io.blockdb.rows.OperationLine;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.Problems;
+import io.blockdb.server.http.json.Problem;
+import io.blockdb.service.Deadline;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Sizes;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+
+/**
+ * The import of a file that a request has brought. Its limits bound the memory, and what a small file can grow into.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class FileImport {
+    private static final int LINES_MAX = 100_000;
+    private static final int ROW_BYTES_MAX = 256 << 10;
+    private static final int HEADER_LENGTH_MAX = 16 << 10;
+    private static final int WRITTEN_BYTES_MAX = 64 << 20;
+    private static final int KEY_MEMORY = 8 << 20;
+    private static final int BATCH_LINES = 1000;
+    private static final int BATCH_BYTES = 1 << 20;
+
+    private final CallersDatabase db;
+    private final ServerConfig.Limits limits;
+    private final String name;
+    private final byte[] content;
+    private final ImportedFile file;
+    private final TableName table;
+    private final boolean skipUnchanged;
+    private final InstantSource clock;
+
+    /** @param name of the file; its ending may decide the format */
+    FileImport(
+            CallersDatabase db,
+            ServerConfig.Limits limits,
+            String name,
+            byte[] content,
+            FileOptions options,
+            TableName table,
+            boolean skipUnchanged)
+            throws IOException {
+        this.db = db;
+        this.limits = limits;
+        this.name = name;
+        this.content = content;
+        this.file = new ImportedFile(options, ROW_BYTES_MAX);
+        this.table = table;
+        this.skipUnchanged = skipUnchanged;
+        this.clock = InstantSource.fixed(Instant.EPOCH.plus(db.time(), ChronoUnit.MICROS));
+    }
+
+    /** The refusal of a file that only the command line can import. */
+    static Problem tooLarge(String why) {
+        return new Problem(
+                Problem.Kind.TOO_LARGE,
+                why + ", and nothing was written: import it with 'blockdb-cli import FILE --url URL'");
+    }
+
+    /** Checks the whole file, and finds out what would happen to each line. It writes nothing. */
+    ImportReport rehearse(Deadline deadline) throws IOException {
+        try (OperationInput input = open()) {
+            if (String.join("", file.layout().columns().keySet()).length() > HEADER_LENGTH_MAX) {
+                throw tooLarge("the header has more than " + Counts.format(HEADER_LENGTH_MAX) + " characters");
+            }
+            file.check(name, new ByteArrayInputStream(content));
+            Rehearsal rehearsal = new Rehearsal(db, Written.nothing(db), KEY_MEMORY);
+            ImportReport report = new ImportReport(file.layout(), rehearsal, skipUnchanged);
+            Batches batches = batches(input);
+            long bytes = 0;
+            for (ImportBatch batch = batches.next(); batch != null; batch = batches.next()) {
+                deadline.run();
+                db.checkRights(batch);
+                for (OperationLine operation : batch.operations()) {
+                    checkSize(operation);
+                    bytes += operation.size();
+                }
+                if (report.importer().lines() + batch.lines() > LINES_MAX) {
+                    throw tooLarge("the file has more than " + Counts.format(LINES_MAX) + " rows");
+                }
+                if (bytes > WRITTEN_BYTES_MAX) {
+                    throw tooLarge("the file's records have more than " + Sizes.format(WRITTEN_BYTES_MAX));
+                }
+                report.importer().write(batch);
+            }
+            report.notChecked(rehearsal.gaps());
+            return report;
+        }
+    }
+
+    private void checkSize(OperationLine operation) {
+        if (operation.key().length > limits.keySize()
+                || operation.value().length > limits.valueSize()
+                || operation.size() > limits.batchSize()) {
+            throw new Problem(
+                    Problem.Kind.TOO_LARGE,
+                    "line %d has a key of %d bytes and a value of %d, but this server takes at most %d and %d, together %d; nothing was written"
+                            .formatted(
+                                    operation.line(),
+                                    operation.key().length,
+                                    operation.value().length,
+                                    limits.keySize(),
+                                    limits.valueSize(),
+                                    limits.batchSize()));
+        }
+    }
+
+    /** Writes the file, after it was rehearsed. */
+    ImportReport write() throws IOException {
+        try (OperationInput input = open()) {
+            ImportReport report =
+                    new ImportReport(file.layout(), new DatabaseTarget(db, Written.nothing(db)), skipUnchanged);
+            Importer importer = report.importer();
+            Batches batches = batches(input);
+            try {
+                for (ImportBatch batch = batches.next(); batch != null; batch = batches.next()) {
+                    importer.write(batch);
+                }
+            } catch (IOException | RuntimeException e) {
+                if (importer.imported() == 0) {
+                    throw e;
+                }
+                // Other failures promise that nothing was written.
+                throw new OutcomeUnknownException(
+                        "the import stopped after line %d, and what it has written is kept (%s): %s"
+                                .formatted(
+                                        importer.linesEnded(),
+                                        importer.summary(),
+                                        Problems.of(e, "for an import").text()),
+                        e);
+            }
+            return report;
+        }
+    }
+
+    private OperationInput open() throws IOException {
+        return file.open(
+                new LineSource(name, new ByteArrayInputStream(content), true, content.length), name, table, clock);
+    }
+
+    private Batches batches(OperationInput input) {
+        return new Batches(
+                input,
+                () -> 0,
+                clock,
+                Math.min(BATCH_LINES, limits.batchOperations()),
+                Math.min(BATCH_BYTES, limits.batchSize()));
+    }
+}

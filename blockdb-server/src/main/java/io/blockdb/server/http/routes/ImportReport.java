@@ -1,0 +1,79 @@
+package io.blockdb.server.http.routes;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.imports.ImportJson;
+import io.blockdb.imports.ImportTarget;
+import io.blockdb.imports.Importer;
+import io.blockdb.imports.ShownLines;
+import io.blockdb.imports.ShownLines.Outcome;
+import io.blockdb.rows.Layout;
+import io.blockdb.server.net.Shown;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The importer of one pass over a file, and what the answer says about that pass.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class ImportReport {
+    /** So many lines that fail are shown, and as many that are skipped. */
+    private static final int SHOWN_MAX = 100;
+
+    private final Layout layout;
+    private final Importer importer;
+    private final List<Outcome> shown = new ArrayList<>();
+    private final Map<String, Integer> counts = new HashMap<>();
+    private List<String> gaps = List.of();
+
+    ImportReport(Layout layout, ImportTarget target, boolean skipUnchanged) throws IOException {
+        ShownLines lines = new ShownLines(this::keep);
+        this.layout = layout;
+        this.importer = new Importer(target, null, false, skipUnchanged, lines);
+        layout.titles().forEach(lines::skipped);
+        lines.flush();
+    }
+
+    private void keep(Outcome outcome) {
+        if (counts.merge(outcome.action(), 1, Integer::sum) <= SHOWN_MAX) {
+            shown.add(new Outcome(
+                    outcome.line(), outcome.action(), outcome.operation(), Shown.message(outcome.reason())));
+        }
+    }
+
+    Importer importer() {
+        return importer;
+    }
+
+    /** Notes what a rehearsal could not check. */
+    void notChecked(List<String> given) {
+        gaps = given;
+    }
+
+    long failed() {
+        return importer.failed();
+    }
+
+    /** The first line that fails, and why. There must be one. */
+    String firstFailure() {
+        Outcome first = shown.stream()
+                .filter(each -> each.action().equals("fail"))
+                .findFirst()
+                .orElseThrow();
+        return "line " + first.line() + ": " + first.reason().replaceFirst("\\.$", "");
+    }
+
+    void write(JsonGenerator json) throws IOException {
+        ImportJson.layout(json, layout);
+        json.writeArrayFieldStart("rows");
+        for (Outcome outcome : shown) {
+            ImportJson.row(json, outcome);
+        }
+        json.writeEndArray();
+        ImportJson.counts(json, importer);
+        ImportJson.notChecked(json, gaps);
+    }
+}

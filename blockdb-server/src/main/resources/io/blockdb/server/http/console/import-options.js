@@ -1,0 +1,197 @@
+// What the user chooses about an imported file: the form, and the parameters of the request.
+
+import { html, nothing } from "./lit/lit-html.js";
+import { visible } from "./text.js";
+
+/**
+ * @typedef {ReturnType<typeof newChoices>} Choices
+ * @typedef {{[Name in keyof Choices]: Choices[Name] extends string ? Name : never}[keyof Choices]} TextChoice
+ */
+
+/** The server's messages name the options of the command line. These are their fields here. */
+const LABELS = /** @type {Record<string, string>} */ ({
+  "--key": "Key",
+  "--key-template": "Key template",
+  "--format": "Format",
+  "--separator": "Separator",
+  "--encoding": "Encoding",
+  "--header-line": "Line of the header",
+  "--skip-footer": "Totals and footers",
+  "--type": "Types of the columns",
+  "--decimal-comma": "Numbers: 1.234,50",
+  "--decimal-point": "Numbers: 1,234.50",
+  "--date-format": "Dates",
+  "--columns": "Names of the columns",
+  "--value": "Store only this column",
+  "--pad": "Missing cells are empty",
+  "--escapes": "Backslashes are escapes",
+});
+
+const SEPARATORS = { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Bar |" };
+const FORMATS = { csv: "CSV", tsv: "TSV", jsonl: "JSON" };
+const ENCODINGS = ["UTF-8", "windows-1252", "windows-1250", "windows-1251", "ISO-8859-15", "UTF-16LE", "Shift_JIS", "GBK"];
+const DATES = ["dd.MM.yyyy", "dd/MM/yyyy", "MM/dd/yyyy", "dd.MM.yy", "MM/dd/yy", "dd-MMM-yy", "yyyyMMdd"];
+
+/** @param {string} message of the server */
+export const inWords = (message) => message.replace(/--[a-z-]+/g, (option) => (LABELS[option] ? `“${LABELS[option]}”` : option));
+
+/** @param {string} column */
+export const isIdentifier = (column) => /^(.*[ _-])?(id|key|no\.?|nr\.?|number)$/i.test(column);
+
+/**
+ * @param {string} file its name
+ * @param {string | null} table the one that the address names
+ */
+export function newChoices(file, table) {
+  const stem = file.replace(/\..*/, "").replace(/[^A-Za-z0-9]+/g, "-").replace(/^-|-$/g, "").slice(0, 40).toLowerCase() || "imported";
+  return {
+    table: table ?? stem,
+    /** "column NAME", "template" or "export"; empty until it was guessed. */
+    key: "",
+    template: `${stem}/{#line}`,
+    format: "",
+    separator: "",
+    encoding: "",
+    headerLine: "",
+    footer: "",
+    columns: "",
+    value: "",
+    /** @type {Map<string, string>} */
+    types: new Map(),
+    decimal: "",
+    dates: "",
+    pad: false,
+    escapes: false,
+    rewrite: false,
+  };
+}
+
+/**
+ * @param {Choices} choices
+ * @param {string} type
+ */
+const hasType = (choices, type) => [...choices.types.values()].includes(type);
+
+/**
+ * The parameters of the route. Empty ones are left out.
+ *
+ * @param {Choices} choices
+ */
+export function queryOf(choices) {
+  const query = {
+    key: /^column (.*)/s.exec(choices.key)?.[1],
+    key_template: choices.key === "template" && choices.template,
+    format: choices.format,
+    separator: choices.separator,
+    encoding: choices.encoding,
+    header_line: choices.headerLine,
+    skip_footer: choices.footer,
+    columns: choices.columns,
+    value: choices.value,
+    type: [...choices.types].map(([column, type]) => `"${column.replaceAll('"', '""')}=${type}"`).join(","),
+    decimal_comma: hasType(choices, "number") && choices.decimal === "comma",
+    decimal_point: hasType(choices, "number") && choices.decimal === "point",
+    date_format: hasType(choices, "date") && choices.dates,
+    pad: choices.pad,
+    escapes: choices.escapes,
+  };
+  return { table: choices.table, ...Object.fromEntries(Object.entries(query).filter(([, value]) => value)) };
+}
+
+/**
+ * @param {unknown} label
+ * @param {[string, string][]} options values and their names
+ * @param {string} value
+ * @param {(value: string) => void} set
+ */
+function select(label, options, value, set) {
+  const changed = (/** @type {Event} */ event) => set(/** @type {HTMLSelectElement} */ (event.target).value);
+  return html`<label><span>${label}</span><select @change=${changed}>
+    ${options.map(([each, name]) => html`<option value=${each} .selected=${each === value}>${name}</option>`)}
+  </select></label>`;
+}
+
+/**
+ * @param {Choices} choices it changes them
+ * @param {object} known
+ * @param {string[]} known.columns
+ * @param {string[]} known.tables those that the user may write to
+ * @param {boolean} known.versioned whether unchanged rows can be told from others
+ * @param {import("./import-report.js").Report} [known.report]
+ * @param {() => void} changed
+ */
+export function optionsForm(choices, { columns, tables, versioned, report }, changed) {
+  /** @param {TextChoice} name */
+  const setter = (name) => (/** @type {string} */ value) => {
+    choices[name] = value;
+    // Other options may give the file other columns.
+    if (["format", "separator", "encoding", "headerLine", "columns"].includes(name)) {
+      choices.key = choices.key === "template" ? choices.key : "";
+      choices.types.clear();
+    }
+  };
+  /** @type {(label: string, name: TextChoice, options: Record<string, string>, first: string) => unknown} */
+  const choice = (label, name, options, first) => select(label, [["", first], ...Object.entries(options)], choices[name], setter(name));
+  /** @type {(label: string, name: TextChoice, hint?: string, suggestions?: string[]) => unknown} */
+  const text = (label, name, hint = "", suggestions = []) => html`<label><span>${label}</span>
+    <input name=${name} .value=${choices[name]} placeholder=${hint} list="import-${name}" autocomplete="off" spellcheck="false"
+      @change=${(/** @type {Event} */ event) => setter(name)(/** @type {HTMLInputElement} */ (event.target).value.trim())} />
+    <datalist id="import-${name}">${suggestions.map((each) => html`<option value=${each}></option>`)}</datalist>
+  </label>`;
+  /** @type {(label: string, name: "pad" | "escapes" | "rewrite") => unknown} */
+  const flag = (label, name) => {
+    const toggle = () => {
+      choices[name] = !choices[name];
+    };
+    return html`<label class="flag"><input type="checkbox" .checked=${choices[name]} @change=${toggle} />${label}</label>`;
+  };
+  /** @param {string} column */
+  const typeOf = (column) =>
+    select(html`<bdi>${visible(column)}</bdi>`, Object.entries({ "": "Text", number: "Number", date: "Date" }), choices.types.get(column) ?? "", (type) =>
+      type ? choices.types.set(column, type) : choices.types.delete(column),
+    );
+  /** @param {string | number | undefined} what */
+  const found = (what) => (what ? `Found: ${what}` : "Recognize");
+
+  const keys = {
+    ...Object.fromEntries(columns.map((column) => [`column ${column}`, visible(column)])),
+    template: "Several columns, or the line",
+    export: "The file is an export",
+  };
+  const rows = report?.format !== "jsonl";
+  const separator = /** @type {Record<string, string>} */ (SEPARATORS)[report?.separator ?? ""];
+  const footers = { auto: "Leave them out", 1: "Leave out the last row", 2: "Leave out the last 2 rows", 3: "Leave out the last 3 rows", 0: "They are records" };
+  const ofRows = html`${choice(LABELS["--separator"], "separator", SEPARATORS, found(!choices.separator ? separator : ""))}
+    ${text(LABELS["--header-line"], "headerLine", found(report?.header_line))}
+    ${choice(LABELS["--skip-footer"], "footer", footers, "Warn about them")}`;
+  const types = html`<fieldset>
+    <legend>${LABELS["--type"]} <span class="soft">Numbers can be added up, and dates compared.</span></legend>
+    <div class="choices">
+      ${columns.map(typeOf)}
+      ${hasType(choices, "number") ? choice("Numbers", "decimal", { point: "1,234.50", comma: "1.234,50" }, "Recognize") : nothing}
+      ${hasType(choices, "date") ? text(LABELS["--date-format"], "dates", "Recognize", DATES) : nothing}
+    </div>
+  </fieldset>`;
+
+  return html`<form class="import" @change=${changed} @submit=${(/** @type {Event} */ event) => event.preventDefault()}>
+    <div class="choices">
+      ${text("Table", "table", "", tables)} ${choice(LABELS["--key"], "key", keys, "Recognize")}
+      ${choices.key === "template" ? text(LABELS["--key-template"], "template", "{year}/{id}") : nothing}
+      ${choice(LABELS["--format"], "format", FORMATS, found(report && !choices.format ? FORMATS[report.format] : ""))}
+      ${text(LABELS["--encoding"], "encoding", found(report?.encoding), ENCODINGS)} ${rows ? ofRows : nothing}
+    </div>
+    ${choices.key === "template" ? html`<p class="soft">Put columns in braces, such as {year}/{id}. {#line} is the number of the line.</p>` : nothing}
+    ${rows && columns.length > 0 && choices.key !== "export" ? types : nothing}
+    <details>
+      <summary>More options</summary>
+      <div class="choices">
+        ${text(LABELS["--value"], "value", "All columns", columns)}
+        ${rows ? text(LABELS["--columns"], "columns", "id,text,amount") : nothing}
+      </div>
+      <div class="row flags">
+        ${rows ? html`${flag(LABELS["--pad"], "pad")} ${flag(LABELS["--escapes"], "escapes")}` : nothing}
+        ${versioned ? flag("Write unchanged rows again", "rewrite") : nothing}
+      </div>
+    </details>
+  </form>`;
+}

@@ -1,0 +1,98 @@
+// Shows what the server says about an imported file.
+
+import { parseJson } from "./client/codec.js";
+import { inWords } from "./import-options.js";
+import { html, nothing } from "./lit/lit-html.js";
+import { grid, notice, stored } from "./parts.js";
+import { counted, digits, sentence } from "./text.js";
+
+/**
+ * @typedef {object} Line
+ * @property {number} line
+ * @property {"put" | "delete" | "skip" | "fail"} action
+ * @property {string} [reason]
+ * @property {string} [table]
+ * @property {string} [key]
+ * @property {string} [value]
+ */
+
+/**
+ * @typedef {object} Report
+ * @property {boolean} dry_run
+ * @property {"csv" | "tsv" | "jsonl"} format
+ * @property {string} encoding
+ * @property {string} [separator]
+ * @property {number} [header_line]
+ * @property {Record<string, "text" | "number" | "date">} [columns]
+ * @property {Line[]} rows
+ * @property {number} lines
+ * @property {number} imported
+ * @property {number} existing
+ * @property {number} failed
+ * @property {string[]} not_checked
+ */
+
+/**
+ * The fields of a record as text, with all digits of its numbers. Undefined if it is no JSON object.
+ *
+ * @param {Line} line
+ * @returns {Record<string, string> | undefined}
+ */
+export function fieldsOf({ value = "" }) {
+  try {
+    const fields = value.startsWith("{") ? Object.entries(/** @type {object} */ (parseJson(value, String))) : undefined;
+    return fields && Object.fromEntries(fields.map(([name, field]) => [name, typeof field === "string" ? field : JSON.stringify(field)]));
+  } catch {
+    return undefined;
+  }
+}
+
+/** @param {Report} report */
+function recordsGrid({ rows, columns }) {
+  const records = rows.filter(({ action }) => action === "put" || action === "delete");
+  const parsed = records.map(fieldsOf);
+  const names = parsed.every(Boolean) ? Object.keys(Object.assign({}, ...parsed)) : [];
+  /** @param {string} name */
+  const style = (name) => (columns?.[name] === "number" ? "number" : "");
+  const head = names.length > 0 ? names.map((name) => html`<th scope="col" class=${style(name)}>${stored(name, 40)}</th>`) : ["Value"];
+  /** @type {(record: Line, i: number) => unknown} */
+  const cells = ({ action, value = "" }, i) =>
+    names.length > 0
+      ? names.map((name) => html`<td class=${style(name)}>${stored(parsed[i]?.[name] ?? "", 60)}</td>`)
+      : html`<td>${action === "delete" ? "Deletes the key" : stored(value, 120)}</td>`;
+  const body = records.map(
+    (record, i) => html`<tr><td class="tight soft">${record.line}</td><th scope="row">${stored(record.key ?? "", 60)}</th>${cells(record, i)}</tr>`,
+  );
+  return records.length > 0 ? html`<h3>The first records</h3>${grid("The first records", ["Line", "Key", ...head], body)}` : nothing;
+}
+
+/** @param {Line[]} lines */
+const reasons = (lines) =>
+  html`<ul class="reasons" tabindex="0">
+    ${lines.map(({ line, reason = "" }) => html`<li><span class="soft">Line ${digits(line)}</span>${stored(sentence(inWords(reason)), 1000)}</li>`)}
+  </ul>`;
+
+/**
+ * @param {Report} report
+ * @param {boolean} [stale] whether the choices have changed since
+ */
+export function reportView(report, stale = false) {
+  const { dry_run, rows, failed } = report;
+  const failing = rows.filter(({ action }) => action === "fail");
+  const skipped = rows.filter(({ action }) => action === "skip");
+  const more = failed > failing.length ? ` These are the first ${failing.length}.` : "";
+  const failures = html`<strong>${counted(failed, "row")} ${dry_run ? "cannot" : "could not"} be written.</strong>${more}${reasons(failing)}`;
+  return html`<section class="card report" aria-busy=${stale}>
+    <div class="title">
+      <h2>${dry_run ? "Dry run" : "Result"}</h2>
+      <span class="row" role="status">
+        <span class="tag">${counted(report.lines, "row")} read</span>
+        <span class="tag">${digits(report.imported)} ${dry_run ? "to write" : "written"}</span>
+        ${report.existing > 0 ? html`<span class="tag">${digits(report.existing)} already there</span>` : nothing}
+      </span>
+    </div>
+    ${failed > 0 ? notice("warn", failures) : nothing}
+    ${report.not_checked.map((gap) => notice("info", `Not checked: ${gap}.`))} ${recordsGrid(report)}
+    ${skipped.length > 0 ? html`<details><summary>Lines that are skipped</summary>${reasons(skipped)}</details>` : nothing}
+  </section>`;
+}

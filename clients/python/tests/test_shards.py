@@ -4,14 +4,15 @@ import hashlib
 import itertools
 import json
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 from urllib.parse import quote
 
 import pytest
 
 import blockdb
-from blockdb import Client, Put
-from support import Forger, Proxy, Server, b64, found, problem
+from blockdb import Client, Put, _transport
+from support import Forger, Proxy, Server, b64, found, problem, wait_until
 
 Cluster = tuple[Server, Server]
 
@@ -47,6 +48,25 @@ def proxy(cluster: Cluster) -> Iterator[Proxy]:
 def db(cluster: Cluster, proxy: Proxy) -> Iterator[Client]:
     with Client(proxy.url, keys=cluster[0].keys()) as client:
         yield client
+
+
+def test_writes_to_one_shard_follow_its_leader(cluster: Cluster, table: str) -> None:
+    def leader_named_by(member: Server) -> str | None:
+        with closing(member.connect()) as connection:
+            put = {"table": table, "key": key_in(1, table).decode(), "value": "v"}
+            connection.request("POST", "/api/v1/put", json.dumps(put), {"Content-Type": "application/json"})
+            return connection.getresponse().getheader("X-BlockDB-Leader")
+
+    named = [leader_named_by(member) for member in cluster]
+    assert named in (["b", None], [None, "a"])
+    follower, leader = cluster if named[0] else cluster[::-1]
+    with Client([follower.url, leader.url.replace("127.0.0.1", "localhost")]) as db:
+        db.put(key_in(1, table), "v", table=table)
+        assert db._transport.server.port == follower.port
+        for _ in range(_transport.WRITES_TO_FOLLOW):
+            db.put(key_in(1, table), "v", table=table)
+        wait_until(lambda: db._transport.server.port == leader.port)
+        db.put(key_in(1, table), "followed", table=table)
 
 
 def test_all_reads_are_verified_in_all_shards(cluster: Cluster, table: str) -> None:

@@ -5,6 +5,7 @@ import re
 import threading
 import time
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from http.client import HTTPException, HTTPResponse
 from typing import TypeVar
 
@@ -25,6 +26,10 @@ T = TypeVar("T")
 
 LOST = (OSError, HTTPException)
 
+WRITES_TO_FOLLOW = 32  # So many in a row must name one leader. Writes that are spread over shards hardly ever do.
+SEARCH_PAUSE = 30  # The leader may have no address here, or one that fails.
+NAME_TIMEOUT = 1
+
 
 class Backoff:
     """Pauses that double from 50 ms to 2 s. Half of each is random, so that clients do not return together."""
@@ -42,7 +47,10 @@ class Backoff:
 
 
 class Transport:
-    """Requests go to one server until it fails, and then to the next."""
+    """Requests go to one server until it fails, and then to the next. They also turn to the leader.
+
+    Servers name the leader only by its id, so credentials never go to an address that the user has not given.
+    """
 
     def __init__(
         self,
@@ -60,6 +68,9 @@ class Transport:
         self._authorization = authorization
         self._timeout = timeout
         self._lock = threading.Lock()
+        self._named: str | None = None
+        self._named_in_a_row = 0
+        self._next_search = time.monotonic()
 
     def call(self, request: Request, read: Callable[[Fields], T], *, once: bool = False) -> T:
         """Like `send`, for an answer that reports a success in JSON."""
@@ -103,6 +114,8 @@ class Transport:
             self.pool.give_back(connection, reusable=reusable)
         if not 200 <= response.status < 300 or (request.accept == JSON and not is_json(response)):
             raise failure(response, body, server.name)
+        if request.repeat is not Repeat.READ:
+            self._written(server, response.getheader("X-BlockDB-Leader"))
         try:
             return read(body)
         except MALFORMED as error:
@@ -141,6 +154,33 @@ class Transport:
         with self._lock:
             if self.server is failed:
                 self.server = self._servers[(self._servers.index(failed) + 1) % len(self._servers)]
+
+    def _written(self, server: Server, leader: str | None) -> None:
+        """Counts the leader that an answer names. Asks the other servers for their names if it is time."""
+        with self._lock:
+            if self.server is not server:
+                return
+            self._named_in_a_row = self._named_in_a_row + 1 if leader == self._named else 1
+            self._named = leader
+            if leader is None or self._named_in_a_row < WRITES_TO_FOLLOW or time.monotonic() < self._next_search:
+                return
+            self._next_search = time.monotonic() + SEARCH_PAUSE
+        for other in self._servers:
+            if other is not server:
+                with suppress(RuntimeError):  # No thread starts while the program ends.
+                    threading.Thread(target=self._follow, args=(other, leader), daemon=True).start()
+
+    def _follow(self, server: Server, leader: str) -> None:
+        """Turns to a server if it is the leader."""
+        with suppress(Error, *LOST):
+            connection = self.pool.take(server)
+            try:
+                with connection.request("GET", "/health/live", {}, b"", NAME_TIMEOUT) as response:
+                    if response.status == 200 and response.getheader("X-BlockDB-Node") == leader:
+                        with self._lock:
+                            self.server = server
+            finally:
+                self.pool.give_back(connection, reusable=False)
 
     def check_open(self) -> None:
         if self.closed.is_set():

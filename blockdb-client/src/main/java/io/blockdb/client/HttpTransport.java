@@ -74,9 +74,8 @@ record HttpTransport(
     static Answer answer(HttpResponse<?> response, byte[] body) {
         return Answer.of(
                 response.statusCode(),
-                response.headers().firstValue("Content-Type").orElse(null),
-                body,
-                response.headers().firstValue("Retry-After").orElse(null));
+                name -> response.headers().firstValue(name).orElse(null),
+                body);
     }
 
     private static Throwable explained(Throwable cause, URI server, Request request, Duration longest) {

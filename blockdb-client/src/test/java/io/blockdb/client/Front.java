@@ -15,6 +15,8 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A proxy between the client and a server, on a free port of the loopback interface. It forwards requests unchanged
@@ -151,7 +153,11 @@ final class Front implements AutoCloseable {
                 response.statusCode(),
                 response.body(),
                 response.headers().firstValue("Content-Type").orElse(""),
-                Map.of());
+                Stream.of("X-BlockDB-Node", "X-BlockDB-Leader")
+                        .filter(name -> response.headers().firstValue(name).isPresent())
+                        .collect(Collectors.toMap(
+                                name -> name,
+                                name -> response.headers().firstValue(name).orElseThrow())));
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -122,6 +123,36 @@ class ShardedClientTest {
 
     private Commit writeBoth(String table) {
         return client.write(new Batch().put(key(table, 1), "{\"n\":1}").put(key(table, 0), "{\"n\":0}"));
+    }
+
+    /** The members do not know the addresses of the proxies. */
+    @Test
+    void writesToOneShardFollowItsLeaderUntilItFails() throws Exception {
+        client.createTable(new Table("followed", Table.Policy.VERSIONED, false));
+        Key key = Key.of("followed", "k");
+        byte[] put = "{\"table\":\"followed\",\"key\":\"k\",\"value\":\"v\"}".getBytes(StandardCharsets.UTF_8);
+        Front.Request request =
+                new Front.Request("POST", "/api/v1/put", Map.of("Content-Type", "application/json"), put);
+        try (Front other = Front.of(founder.port())) {
+            String byA = other.passOn(request).headers().get("X-BlockDB-Leader");
+            String byB = front.passOn(request).headers().get("X-BlockDB-Leader");
+            assertTrue(List.of("b null", "null a").contains(byA + " " + byB), byA + " " + byB);
+            Front follower = byA == null ? front : other;
+            Front leader = byA == null ? other : front;
+            try (BlockDbClient writer =
+                    BlockDbClient.builder(follower.url(), leader.url()).build()) {
+                while (leader.count("POST", "/api/v1/put") == 0) {
+                    writer.put(key, "v");
+                }
+                long before = follower.count("POST", "/api/v1/put");
+                writer.put(key, "at the leader");
+                assertEquals(before, follower.count("POST", "/api/v1/put"));
+
+                leader.doing((asked, proxy) -> null);
+                writer.put(key, "back at the follower");
+                assertEquals(before + 1, follower.count("POST", "/api/v1/put"));
+            }
+        }
     }
 
     @Test

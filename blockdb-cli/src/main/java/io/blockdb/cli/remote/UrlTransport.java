@@ -184,7 +184,9 @@ public final class UrlTransport implements Transport {
     @Override
     public CompletableFuture<Answer> exchange(URI server, Request request, @Nullable String token) {
         try {
-            int longest = timeoutMillis > 0 ? timeoutMillis : request.isSlow() ? 0 : TIMEOUT_MILLIS;
+            Duration own = request.timeout();
+            int usual = timeoutMillis > 0 ? timeoutMillis : request.isSlow() ? 0 : TIMEOUT_MILLIS;
+            int longest = own == null ? usual : (int) own.toMillis();
             return CompletableFuture.completedFuture(answer(begin(server, request, longest)));
         } catch (IOException e) {
             return CompletableFuture.failedFuture(explained(e, server, request));
@@ -220,8 +222,8 @@ public final class UrlTransport implements Transport {
         http.setRequestMethod(request.method().equals("PATCH") ? "POST" : request.method());
         http.setInstanceFollowRedirects(false); // the token is only for this server
         http.setUseCaches(false);
-        http.setConnectTimeout(
-                timeoutMillis > 0 ? Math.min(timeoutMillis, CONNECT_TIMEOUT_MILLIS) : CONNECT_TIMEOUT_MILLIS);
+        int patience = request.timeout() == null ? timeoutMillis : readTimeoutMillis;
+        http.setConnectTimeout(patience > 0 ? Math.min(patience, CONNECT_TIMEOUT_MILLIS) : CONNECT_TIMEOUT_MILLIS);
         http.setReadTimeout(readTimeoutMillis);
         http.setRequestProperty("User-Agent", agent);
         for (Map.Entry<String, String> header : request.headers(token()).entrySet()) {
@@ -247,7 +249,7 @@ public final class UrlTransport implements Transport {
                 throw new SocketException("the answer is longer than " + (ANSWER_LENGTH_MAX >> 20) + " MB");
             }
             reached = true;
-            return Answer.of(status, http.getContentType(), body, http.getHeaderField("Retry-After"));
+            return Answer.of(status, http::getHeaderField, body);
         }
     }
 

@@ -7,6 +7,7 @@ import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,15 +15,29 @@ import org.jspecify.annotations.Nullable;
  *
  * @param type its media type without parameters; empty if it has none
  * @param retryAfter how long the server asks to wait; null if it does not say
+ * @param node the member that has answered; null if it does not say
+ * @param leader the member that leads the ledger of a write; null unless that is another one
  */
 public record Answer(
-        int status, String type, byte[] body, @Nullable Duration retryAfter) {
+        int status,
+        String type,
+        byte[] body,
+        @Nullable Duration retryAfter,
+        @Nullable String node,
+        @Nullable String leader) {
     private static final long LONGEST_WAIT_SECONDS = 365L * 24 * 3600;
 
-    /** An answer with the values of these headers, which may be missing. */
-    public static Answer of(int status, @Nullable String contentType, byte[] body, @Nullable String retryAfter) {
+    /** An answer with its headers, which are looked up by name. */
+    public static Answer of(int status, Function<String, @Nullable String> headers, byte[] body) {
+        String retryAfter = headers.apply("Retry-After");
         Duration wait = retryAfter == null ? null : retryAfter(retryAfter, Instant.now());
-        return new Answer(status, mediaType(contentType), body, wait);
+        return new Answer(
+                status,
+                mediaType(headers.apply("Content-Type")),
+                body,
+                wait,
+                headers.apply("X-BlockDB-Node"),
+                headers.apply("X-BlockDB-Leader"));
     }
 
     /** A {@code Content-Type} without its parameters. */

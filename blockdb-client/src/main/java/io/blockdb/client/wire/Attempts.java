@@ -98,6 +98,9 @@ final class Attempts<T> implements Runnable, BiConsumer<Answer, Throwable> {
             again(new CallException(CallException.Kind.MALFORMED, request, message, e), true, true);
             return;
         }
+        if (request.writes()) {
+            connection.written(server, answer.leader());
+        }
         result.complete(read);
     }
 

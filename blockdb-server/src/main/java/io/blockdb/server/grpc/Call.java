@@ -59,6 +59,7 @@ final class Call implements Stream.Listener {
     private volatile @Nullable Guard guard;
     private volatile long admittedAt = begun;
     private volatile boolean repeatable;
+    private volatile String leader = "";
 
     /** Ends the counting of this call. */
     private volatile Runnable place;
@@ -134,6 +135,11 @@ final class Call implements Stream.Listener {
     /** Says that the request has no further effect if it is carried out twice. */
     void markRepeatable() {
         repeatable = true;
+    }
+
+    /** Says to which ledger the call has written, so that its trailers can name the leader. */
+    void wroteTo(String ledger) {
+        leader = server.node.otherLeader(ledger);
     }
 
     /** Counts the call as a live feed instead of a request. */
@@ -336,6 +342,7 @@ final class Call implements Stream.Listener {
             if (last != null) {
                 outbox.add(ByteBuffer.wrap(last), new CompletableFuture<>());
             }
+            outbox.name(leader);
             outbox.end(status);
             leave();
         });

@@ -38,6 +38,7 @@ final class Outbox {
     private final Runnable closed;
     private final ArrayDeque<Part> parts = new ArrayDeque<>(1);
     private @Nullable Status status;
+    private String leader = "";
     private boolean begun;
     private boolean writing;
     private long writingSince;
@@ -62,6 +63,11 @@ final class Outbox {
             return;
         }
         parts.add(new Part(frames, sent));
+    }
+
+    /** Names the leader in the trailers, unless the name is empty. Call it before {@link #end}. */
+    void name(String otherLeader) {
+        leader = otherLeader;
     }
 
     /** Sends the status after the messages. The first status counts. */
@@ -153,6 +159,9 @@ final class Outbox {
 
     /** Only a failure names its request. A header that is new each time is slow to encode. */
     private HttpFields withStatus(HttpFields.Mutable fields, Status last) {
+        if (!leader.isEmpty()) {
+            fields.add("blockdb-leader", leader);
+        }
         return last.addTo(last.error() == null ? fields : fields.add("x-request-id", id));
     }
 

@@ -84,6 +84,9 @@ record WriteMethods(Asked asked) {
         if (!request.getRequestId().isEmpty()) {
             call.markRepeatable();
         }
-        return store.write(batch, call.answers()).thenApply(Messages::commit);
+        return store.write(batch, call.answers()).thenApply(written -> {
+            call.wroteTo(written.ledger());
+            return Messages.commit(written);
+        });
     }
 }

@@ -38,6 +38,9 @@ public final class Relay {
 
     public static final String HEIGHT = "X-BlockDB-Height";
 
+    /** In the answer to a write, the member that leads its ledger, if that is another one. */
+    public static final String LEADER = "X-BlockDB-Leader";
+
     /** Counts only in a request from the connector in memory. */
     private static final String PRINCIPAL = "X-BlockDB-Principal";
 

@@ -37,7 +37,8 @@ public final class Routes {
 
     private static final String CORS_HEADERS =
             "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";
-    private static final String CORS_EXPOSED = "ETag, Retry-After, X-Request-Id, " + Relay.NODE + ", " + Relay.HEIGHT;
+    private static final String CORS_EXPOSED =
+            "ETag, Retry-After, X-Request-Id, " + Relay.NODE + ", " + Relay.HEIGHT + ", " + Relay.LEADER;
 
     private final HttpSettings settings;
     private final List<Route> all = new ArrayList<>();

@@ -144,6 +144,13 @@ public interface Node extends Replica, AutoCloseable {
         return nodeId();
     }
 
+    /** The member that leads a ledger, as far as this node knows without asking. Empty if this node does, or nobody. */
+    default String otherLeader(String ledger) {
+        NodeShards shards = shards();
+        String leader = shards == null ? leaderId() : shards.leaderOf(ledger);
+        return leader.equals(nodeId()) ? "" : leader;
+    }
+
     /** Asks another node of the cluster. The future fails if it does not answer, or if there is none of that name. */
     default CompletableFuture<byte[]> ask(String otherNode, byte[] question) {
         return CompletableFuture.failedFuture(new UnavailableException("there is no node '" + otherNode + "'"));

@@ -131,6 +131,22 @@ public final class NodeShards {
         return created.join();
     }
 
+    /** The member that leads a ledger; empty if that is not known. */
+    String leaderOf(String ledger) {
+        try {
+            Replicas replicas = all().replicas();
+            int shard = store.ledgers().indexOf(ledger);
+            RaftMember held = replicas.held(shard);
+            if (held != null) {
+                return held.leaderId();
+            }
+            ReplicaStatus leader = replicas.lastCensus().leader(shard);
+            return leader == null ? "" : leader.nodeId();
+        } catch (IOException e) {
+            return "";
+        }
+    }
+
     /** All shards as one store. */
     public ShardedStore store() {
         return store;

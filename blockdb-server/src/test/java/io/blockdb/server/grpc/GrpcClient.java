@@ -189,6 +189,7 @@ final class GrpcClient implements AutoCloseable {
         private final ClientCall<byte[], byte[]> call;
         private final Parser<A> parser;
         private final BlockingQueue<Object> events = new LinkedBlockingQueue<>();
+        private volatile Metadata trailers;
 
         private Exchange(ClientCall<byte[], byte[]> call, Parser<A> parser) {
             this.call = call;
@@ -225,6 +226,12 @@ final class GrpcClient implements AutoCloseable {
             }
         }
 
+        /** A trailer of the call, once it has ended well. */
+        String trailer(String name) {
+            rest();
+            return trailers.get(text(name));
+        }
+
         boolean hasEvents() {
             return !events.isEmpty();
         }
@@ -240,6 +247,7 @@ final class GrpcClient implements AutoCloseable {
 
         @Override
         public void onClose(Status status, Metadata trailers) {
+            this.trailers = trailers;
             events.add(status.asRuntimeException(trailers));
         }
 

@@ -6,10 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.server.http.ShardedServers;
 import io.blockdb.testing.Program;
 import io.blockdb.testing.Sample;
+import io.blockdb.v1.PutResponse;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -22,11 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
 /** gRPC on a cluster with shards. The full run asks a member that lacks a shard. */
 final class ShardedGrpcTest extends GrpcContract {
     private ShardedServers cluster;
+    private int members;
     private int port;
 
     @BeforeAll
     void start(@TempDir Path directory) throws Exception {
-        int members = Sample.size(1, 4);
+        members = Sample.size(1, 4);
         cluster = new ShardedServers(directory, 3, Map.of());
         cluster.growTo(members);
         port = cluster.member(IntStream.range(0, members)
@@ -41,6 +45,22 @@ final class ShardedGrpcTest extends GrpcContract {
     void stop() throws IOException {
         client.close();
         cluster.close();
+    }
+
+    /** Waits, because leaders move while the cluster grows. */
+    @Test
+    void allMembersButTheLeaderNameIt() throws Exception {
+        GrpcClient.await("the members to name one leader", () -> {
+            List<String> named = new ArrayList<>();
+            for (int member = 0; member < members; member++) {
+                try (GrpcClient own = new GrpcClient(cluster.member(member).port())) {
+                    named.add(own.start(GrpcClient.put("", "led", "v"), PutResponse.parser())
+                            .trailer("blockdb-leader"));
+                }
+            }
+            return Collections.frequency(named, null) == 1
+                    && Collections.frequency(named, "node" + named.indexOf(null)) == members - 1;
+        });
     }
 
     private ProcessBuilder grpcurl(String arguments) throws Exception {

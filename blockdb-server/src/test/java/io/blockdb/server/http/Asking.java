@@ -209,7 +209,9 @@ final class Asking {
             String found = answer.header(name);
             Object schema = JsonTree.object(about).get("schema");
             if (found.isEmpty()) {
-                problems.add("the header " + name + " is missing");
+                if (!Boolean.FALSE.equals(JsonTree.object(about).get("required"))) {
+                    problems.add("the header " + name + " is missing");
+                }
                 return;
             }
             boolean number = "integer".equals(JsonTree.object(schema).get("type"));

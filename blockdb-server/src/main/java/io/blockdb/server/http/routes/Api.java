@@ -72,7 +72,7 @@ public record Api(
         Relay relay = new Relay(ledgers.holders());
         Targets targets = new Targets(ledgers.holders(), relay);
         Reading reading = new Reading(node, ledgers.blocks(), config.limits());
-        WriteResource writes = new WriteResource(answers, config.limits(), timeout);
+        WriteResource writes = new WriteResource(node, answers, config.limits(), timeout);
         DocsResource docs = new DocsResource();
         List<Route> routes = Stream.of(
                         writes.routes(),

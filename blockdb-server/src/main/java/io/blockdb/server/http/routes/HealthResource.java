@@ -3,6 +3,7 @@ package io.blockdb.server.http.routes;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.Stats;
 import io.blockdb.server.http.Access;
+import io.blockdb.server.http.Relay;
 import io.blockdb.server.http.Replies;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.json.Json;
@@ -36,9 +37,10 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports, BackupT
 
     /**
      * Any response will do. A supervisor restarts a server that does not respond, and must not restart one that is
-     * recovering.
+     * recovering. Clients find the leader among their addresses by the name in this response.
      */
     private void live(Context ctx) {
+        ctx.header(Relay.NODE, node.nodeId());
         Replies.success(ctx, json -> json.writeStringField("status", "live"));
     }
 

@@ -13,6 +13,7 @@ import io.blockdb.server.http.Body;
 import io.blockdb.server.http.Negotiation;
 import io.blockdb.server.http.Preconditions;
 import io.blockdb.server.http.Problems;
+import io.blockdb.server.http.Relay;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.json.ByteText;
 import io.blockdb.server.http.json.EntryJson;
@@ -23,6 +24,7 @@ import io.blockdb.server.http.json.WriteRequest;
 import io.blockdb.server.http.json.WriteRequest.Defaults;
 import io.blockdb.server.http.json.WriteRequest.Write;
 import io.blockdb.server.net.Shown;
+import io.blockdb.server.node.Node;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
@@ -48,10 +50,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  *
+ * @param node knows the leaders
  * @param answers runs the tasks that send the responses
  * @param timeout how long a request may take
  */
-record WriteResource(Executor answers, ServerConfig.Limits limits, Duration timeout) {
+record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Duration timeout) {
     private static final int REQUEST_ID_LENGTH_MAX = 128;
 
     List<Route> routes() {
@@ -120,6 +123,10 @@ record WriteResource(Executor answers, ServerConfig.Limits limits, Duration time
         ctx.future(() -> limited(ctx, store.write(batch, answers)).handle((written, failure) -> {
             if (failure != null) {
                 throw new CompletionException(explained(ctx, Task.cause(failure), writes));
+            }
+            String leader = node.otherLeader(written.ledger());
+            if (!leader.isEmpty()) {
+                ctx.header(Relay.LEADER, leader);
             }
             ctx.status(written.commit().existing() ? 200 : created);
             return ctx.contentType(Negotiation.JSON).result(answer.of(written));

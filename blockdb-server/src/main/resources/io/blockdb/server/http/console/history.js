@@ -1,7 +1,7 @@
 // Loads the history of a record, with what else the ledger has about each change, and starts the checks.
 
 import { keyRoute } from "./client/http.js";
-import { checkHistory, checkList, checkRevision, erasureKey, inTurn } from "./proofs.js";
+import { checkHistory, checkList, checkRevision, erasureKey, inTurn, notComplete } from "./proofs.js";
 import { naming, revisionOf, revisionOfEntry } from "./revisions.js";
 import { unless } from "./server.js";
 
@@ -70,7 +70,9 @@ export class History {
       const first = cursor === undefined;
       cursor = answer?.cursor ?? undefined;
       if (first && cursor !== undefined) {
-        this.present = await current(this.#page, { table, key, ledger });
+        const newest = await current(this.#page, { table, key, ledger });
+        const doubt = () => notComplete(this.#page, "Whether this is the newest value. Show the later changes to see that.");
+        this.present = newest && { ...newest, check: checkList(this.#page, [newest.check], [doubt()]) };
       }
       const revisions = answer?.revisions.map((one) => revisionOf(one, { table, key, ledger: answer.ledger_id }));
       yield { revisions: revisions ?? [], more: cursor !== undefined };

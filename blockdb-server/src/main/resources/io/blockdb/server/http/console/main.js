@@ -37,6 +37,7 @@ const routeOf = (path) => ROUTES.find(([name]) => name === path)?.[1];
 /** What the window shows. */
 const shown = {
   visit: new AbortController(),
+  hash: "",
   path: "",
   loading: true,
   /** @type {User | undefined} */
@@ -99,7 +100,7 @@ function draw() {
         </div>
         ${shown.loading ? html`<div class="progress"></div>` : nothing}
       </header>
-      <main class="within" aria-busy=${shown.loading}>
+      <main class="within" aria-busy=${shown.loading} data-address=${shown.hash}>
         ${keyed(shown.identity, shown.view())}
         ${failure ? html`<div class="toast">${notice("bad", failure)}<button type="button" @click=${dismiss}>Close</button></div>` : nothing}
       </main>
@@ -241,7 +242,8 @@ async function visit() {
   shown.visit.abort();
   shown.visit = new AbortController();
   const { signal } = shown.visit;
-  const [, path = "", query] = /^#\/?([^?]*)\??(.*)$/s.exec(location.hash) ?? [];
+  const { hash } = location;
+  const [, path = "", query] = /^#\/?([^?]*)\??(.*)$/s.exec(hash) ?? [];
   const params = new URLSearchParams(query);
   Object.assign(shown, { loading: true, failure: "" });
   closeDialog();
@@ -259,11 +261,15 @@ async function visit() {
   }
   const identity = JSON.stringify([path, user?.who.principal, params.get("table"), params.get("key")]);
   const moved = identity !== shown.identity && shown.identity !== "";
-  Object.assign(shown, { user, view, path, identity, loading: false });
+  const hadFocus = document.activeElement !== document.body;
+  Object.assign(shown, { user, view, hash, path, identity, loading: false });
   draw();
   document.title = `${document.querySelector("h1")?.textContent?.trim()} · BlockDB`;
   if (moved) {
     scrollTo(0, 0);
+    focus("h1");
+  } else if (hadFocus && document.activeElement === document.body) {
+    // The control that the user has used is gone.
     focus("h1");
   }
   focus("[autofocus]");

@@ -1,11 +1,11 @@
 // The mark beside a record or a list. It says what this browser has checked, and with whose key.
 
 import { UnprovedError } from "./client/index.js";
+import { saveEvidence } from "./evidence.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
-import { download, icon, notice } from "./parts.js";
+import { action, download, icon, notice } from "./parts.js";
 import { explained } from "./text.js";
-import { keyIds } from "./trust.js";
 
 /**
  * @typedef {import("./page.js").Page} Page
@@ -93,7 +93,7 @@ export class Check {
   #label() {
     const { state, label } = this.verdict;
     const whose = this.#trust?.pinned ? "your pinned key" : "the server’s key";
-    return state === "proved" || state === "partly" ? `${label} · ${whose}` : label;
+    return state === "proved" || state === "partly" ? `${label} · by ${whose}` : label;
   }
 
   async #explain() {
@@ -127,19 +127,19 @@ export class Check {
   }
 }
 
+/** @param {string[]} fingerprints */
+export function fingerprintList(fingerprints) {
+  const list = html`<ul class="fingerprints">${fingerprints.map((one) => html`<li><code>${one}</code></li>`)}</ul>`;
+  return fingerprints.length > 3 ? html`<details><summary>${fingerprints.length} keys</summary>${list}</details>` : list;
+}
+
 /** @param {import("./trust.js").Trust} trust */
-function whoseKey({ keys, pinned }) {
-  return html`<section>
-    <h3>With whose key</h3>
-    <p>
-      ${
-        pinned
-          ? html`With the key that you have <a href=${address("trust")}>pinned</a>: <code>${keyIds(keys)}</code>.`
-          : html`With the key that this server has given: <code>${keyIds(keys)}</code>. A dishonest server could give another one.
-              <a href=${address("trust")}>Pin the owner’s key</a> to rule that out.`
-      }
-    </p>
-  </section>`;
+function whoseKey({ fingerprints, pinned }) {
+  const whose = pinned
+    ? html`With the key that you have <a href=${address("trust")}>pinned</a>.`
+    : html`With the key that this server has given. A dishonest server could give another one.
+        <a href=${address("trust")}>Pin the owner’s key</a> to rule that out.`;
+  return html`<section><h3>With whose key</h3><p>${whose}</p>${fingerprintList(fingerprints)}</section>`;
 }
 
 /**
@@ -150,4 +150,15 @@ function whoseKey({ keys, pinned }) {
  */
 export function serversWord(page, why) {
   return new Check(page, async () => ({ state: "unchecked", label: "The server’s word", open: [why] }));
+}
+
+/**
+ * The button that saves an evidence file. BlockDB's own tables have none.
+ *
+ * @param {Page} page
+ * @param {{table: string, key?: Uint8Array, prefix?: string}} selection
+ */
+export function evidenceButton(page, selection) {
+  const save = async () => saveEvidence((await page.trust()).receipts, selection);
+  return selection.table.startsWith("_") ? undefined : action(page, "Save evidence", save, { sign: "save", primary: true });
 }

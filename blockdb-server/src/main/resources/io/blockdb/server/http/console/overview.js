@@ -89,7 +89,7 @@ function anchoredTile(anchors) {
   );
   const names = [...new Set(anchors.map(({ anchor }) => anchor))].join(", ");
   return anchors.length === 0
-    ? tile("Last anchored", "Never", "No anchor keeps a checkpoint out of the operator’s reach.")
+    ? tile("Last anchored", "Never", "No independent party is set up to keep checkpoints.")
     : tile("Last anchored", at > 0 ? time(at) : "Not yet", html`The server sends its checkpoints to ${stored(names)}.`);
 }
 

@@ -2,9 +2,10 @@
 
 import { savedText } from "./client/verifier/saved.js";
 import { html, nothing } from "./lit/lit-html.js";
+import { fingerprintList } from "./marks.js";
 import { action, download, facts, heading, icon, notice, submitted } from "./parts.js";
 import { counted, explained } from "./text.js";
-import { contradiction, keyIds, pin, pinnedCheckpoints, pinnedKeys, servedKeys, unpin } from "./trust.js";
+import { contradiction, fingerprintsOf, pin, pinnedCheckpoints, pinnedKeys, servedKeys, unpin } from "./trust.js";
 
 /** @typedef {import("./page.js").Page} Page */
 
@@ -35,6 +36,7 @@ function pasted(page, name, label, required) {
 /** @param {Page} page */
 async function unpinnedView(page) {
   const keys = await servedKeys(page.db, page.signal);
+  const fingerprints = await fingerprintsOf(keys);
   const pinGiven = submitted((field) =>
     page.act("Pin", () => pin(field("key"), field("checkpoint")).then(page.reload)),
   );
@@ -49,7 +51,7 @@ async function unpinnedView(page) {
       <section class="card" aria-labelledby="served">
         <h2 id="served">Pin what the server shows today</h2>
         <p class="soft">From now on you notice if it rewrites its history. Compare the fingerprint with the owner’s, for example by telephone.</p>
-        ${facts([["Key", html`<code>${keyIds(keys)}</code>`]])}
+        ${fingerprintList(fingerprints)}
         <p>${action(page, "Pin the server’s key", () => pin(keys, "").then(page.reload))}</p>
       </section>
     </div>`;
@@ -61,6 +63,7 @@ async function unpinnedView(page) {
  */
 async function pinnedView(page, keys) {
   const refused = await contradiction(page.trust(), page.signal);
+  const fingerprints = await fingerprintsOf(keys);
   const notes = pinnedCheckpoints();
   const sizes = notes.map((note) => counted(Number(note.split("\n")[1]), "block")).join(", ");
   const remove = () => {
@@ -77,7 +80,7 @@ async function pinnedView(page, keys) {
     <section class="card" aria-labelledby="pinned">
       <h2 id="pinned">Pinned in this browser</h2>
       ${facts([
-        ["Key", html`<code>${keyIds(keys)}</code>`],
+        ["Fingerprint", fingerprintList(fingerprints)],
         [
           "Checkpoint",
           notes.length > 0

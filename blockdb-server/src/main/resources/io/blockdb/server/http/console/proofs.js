@@ -194,7 +194,7 @@ export function checkRange(page, table, records, { from, to, at, past }) {
       return {
         state: "proved",
         label: "Nothing is missing",
-        checked: ["No record is missing, and each has its newest value."],
+        checked: ["As far as the list goes, no record is missing, and each has its newest value."],
       };
     }
     const wrong = await compared(at);
@@ -205,7 +205,7 @@ export function checkRange(page, table, records, { from, to, at, past }) {
       ? {
           state: "proved",
           label: "Nothing is missing",
-          checked: [`No record is missing, and each has the value that it had after block ${at}.`],
+          checked: [`As far as the list goes, it has all records of the state after block ${at}.`],
           open: ["Whether that block is the last one of the chosen time.", "Records that have expired since."],
         }
       : OUTDATED;

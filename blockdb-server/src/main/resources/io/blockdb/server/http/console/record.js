@@ -4,6 +4,7 @@ import { startsWith } from "./client/reads.js";
 import { leavesIn } from "./fields.js";
 import { History } from "./history.js";
 import { html, nothing } from "./lit/lit-html.js";
+import { evidenceButton } from "./marks.js";
 import { address, keyIn } from "./page.js";
 import { action, download, heading, icon, notice, stored, time } from "./parts.js";
 import { authorOf, holdsOf, tableNamed } from "./revisions.js";
@@ -110,7 +111,7 @@ function timeline(page, { changes, more }, first) {
 }
 
 /** @param {History} history */
-function present({ changes, more, present: read }) {
+function present({ changes, more, present: read, check }) {
   /** @type {Change | undefined} */
   const newest = more ? read : changes.at(-1);
   const { value, deleted } = newest?.revision ?? {};
@@ -126,7 +127,7 @@ function present({ changes, more, present: read }) {
     content = value ? fieldsView(value) : gone("The value was erased. The ledger keeps who wrote it and when.");
   }
   return html`<section class="card" aria-labelledby="now">
-    <div class="title"><h2 id="now">Now</h2>${newest?.check.sign()}</div>
+    <div class="title"><h2 id="now">Now</h2>${(more ? read?.check : check)?.sign()}</div>
     ${content}
   </section>`;
 }
@@ -151,7 +152,7 @@ export async function open(page) {
   }
   const whole = user.reads(name) || table.proved;
   const holding = holds.filter((hold) => hold.table === name && startsWith(key, hold.prefix));
-  return () => html`${heading(stored(key), { above })}
+  return () => html`${heading(stored(key), { above, actions: whole ? evidenceButton(page, { table: name, key }) : undefined })}
     ${holding.map((hold) =>
       notice(
         "info",

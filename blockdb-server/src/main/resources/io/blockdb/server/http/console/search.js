@@ -1,7 +1,6 @@
 // The controls above a table. Each one changes the address, and the page follows that.
 
 import { labelOf } from "./fields.js";
-import { keyed } from "./lit/directives/keyed.js";
 import { live } from "./lit/directives/live.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { icon, stored, submitted } from "./parts.js";
@@ -37,22 +36,30 @@ function choice(label, options, chosen, choose) {
 }
 
 /**
+ * What the user has entered as prefix and date. Every other control applies that too, so the form never says something else than
+ * the list below it.
+ *
+ * @returns {Partial<Query>}
+ */
+export function typedIn() {
+  const data = new FormData(document.forms.namedItem("keys") ?? undefined);
+  const [prefix, day, time] = ["prefix", "day", "time"].map((name) => String(data.get(name) ?? ""));
+  return { prefix, at: day && time ? `${day}T${time.padEnd(8, ":00")}Z` : day };
+}
+
+/**
  * @param {Query} query
  * @param {Go} go
  */
 function keysAndDate({ prefix, at }, go) {
-  const submit = submitted((field) => {
-    const [day, time] = [field("day"), field("time")];
-    go({ prefix: field("prefix"), at: day && time ? `${day}T${time.padEnd(8, ":00")}Z` : day });
-  });
-  return html`<form class="fields" role="search" @submit=${submit}>
-    ${keyed(
-      prefix + at,
-      html`<label class="wide">Key begins with <input name="prefix" type="search" value=${prefix} autocomplete="off" autocapitalize="none" spellcheck="false" /></label>
-        <label>As it was on <input name="day" type="date" value=${at.slice(0, 10)} max=${new Date().toISOString().slice(0, 10)} /></label>
-        ${at ? html`<label>at (UTC) <input name="time" type="time" step="1" value=${at.slice(11, 19)} /></label>` : nothing}`,
-    )}
-    <button class="send">Search</button>
+  const today = new Date().toISOString().slice(0, 10);
+  return html`<form name="keys" class="fields" role="search" autocomplete="off" @submit=${submitted(() => go({}))}>
+    <label class="wide">
+      Key begins with <input name="prefix" type="search" .value=${prefix} autocapitalize="none" spellcheck="false" />
+    </label>
+    <label>As it was on <input name="day" type="date" .value=${at.slice(0, 10)} max=${today} /></label>
+    ${at ? html`<label>at (UTC) <input name="time" type="time" step="1" .value=${at.slice(11, 19)} /></label>` : nothing}
+    <button>Search</button>
   </form>`;
 }
 

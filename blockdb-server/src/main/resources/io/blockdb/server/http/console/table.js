@@ -4,13 +4,14 @@ import { csvOf } from "./csv.js";
 import { columnsOf, labelOf, leavesIn } from "./fields.js";
 import { Listing, scanned } from "./listing.js";
 import { html, nothing } from "./lit/lit-html.js";
+import { evidenceButton } from "./marks.js";
 import { address, recordAddress } from "./page.js";
 import { action, download, grid, heading, icon, notice, stored, submitted, time } from "./parts.js";
 import { paramsOf, queryOf, split, typed } from "./query.js";
 import { authorOf, holdsOf, rulesOf, tableNamed } from "./revisions.js";
-import { groupLabel, searchView } from "./search.js";
+import { groupLabel, searchView, typedIn } from "./search.js";
 import { unless } from "./server.js";
-import { counted, dayOf, digits, explained, isoOf, textOrHex, timeOf } from "./text.js";
+import { counted, dayOf, digits, explained, grouped, isoOf, textOrHex, timeOf } from "./text.js";
 
 /**
  * @typedef {import("./fields.js").Column} Column
@@ -67,6 +68,10 @@ function totalsCard(table, { group, sum }, { groups, more, check }) {
     ...(sum ? [one.sum ?? ""] : []),
   ]);
   const isName = (/** @type {number} */ column) => group !== "" && column === 0;
+  const cell = (/** @type {string} */ text, /** @type {number} */ i) =>
+    html`<td class=${isName(i) ? "" : "number"}>
+      ${text === "" ? html`<span class="soft">none</span>` : stored(isName(i) ? text : grouped(text))}
+    </td>`;
   const save = () => download(table + "-totals.csv", csvOf([names, ...cells]));
   const [count, total] = cells[0] ?? ["0", ""];
   return html`<section class="card totals" aria-labelledby="totals">
@@ -81,13 +86,12 @@ function totalsCard(table, { group, sum }, { groups, more, check }) {
             "Table of the totals",
             names.map((name, i) => html`<th scope="col" class=${isName(i) ? "" : "number"}>${stored(name)}</th>`),
             cells.map(
-              (row) =>
-                html`<tr>${row.map((cell, i) => html`<td class=${isName(i) ? "" : "number"}>${cell === "" ? html`<span class="soft">none</span>` : stored(cell)}</td>`)}</tr>`,
+              (row) => html`<tr>${row.map(cell)}</tr>`,
             ),
           )
         : html`<dl class="figures">
-            <div><dt>${stored(names[1])}</dt><dd>${total || "none"}</dd></div>
-            <div><dt>Records</dt><dd>${digits(Number(count))}</dd></div>
+            <div><dt>${stored(names[1])}</dt><dd>${grouped(total) || "none"}</dd></div>
+            <div><dt>Records</dt><dd>${grouped(count)}</dd></div>
           </dl>`
     }
   </section>`;
@@ -171,7 +175,7 @@ export async function open(page) {
   }
   const go = (/** @type {Partial<Query>} */ changes) => {
     const before = location.hash;
-    location.hash = address("table", paramsOf(name, { ...query, ...changes }));
+    location.hash = address("table", paramsOf(name, { ...query, ...typedIn(), ...changes }));
     if (location.hash === before) {
       page.reload();
     }
@@ -210,7 +214,7 @@ export async function open(page) {
         ${more ? html`<p>${action(page, "Show more", () => shown.showMore())}</p>` : nothing}
       </section>`;
   };
-  return () => html`${top(undefined)} ${search()}
+  return () => html`${top(evidenceButton(page, { table: name, prefix: query.prefix || undefined }))} ${search()}
     ${query.at && listing ? notice("info", html`${pastNotice(query.at)} <a href=${address("table", paramsOf(name, { ...query, at: "" }))}>Show the present</a>`, "clock") : nothing}
     ${listing ? records(listing) : notice("bad", failure)}`;
 }

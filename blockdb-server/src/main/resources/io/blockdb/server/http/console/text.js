@@ -43,6 +43,9 @@ export const shortened = (text, length) => (text.length > length ? text.slice(0,
 /** @param {number} number */
 export const digits = (number) => number.toLocaleString("en");
 
+/** @param {string} decimal a number with all its digits, which gets commas between its thousands */
+export const grouped = (decimal) => decimal.replace(/(?<=^-?\d+)(?=(\d{3})+(\.|$))/g, ",");
+
 /**
  * Such as "1 record" or "1,200 records".
  *

@@ -3,6 +3,7 @@
 
 import { UnprovedError } from "./client/index.js";
 import { checkSignatures, ledgerOf, parseCheckpoint, parseSigners } from "./client/verifier/checkpoint.js";
+import { fingerprintOf } from "./client/verifier/evidence.js";
 import { keysIn } from "./client/verifier/saved.js";
 import { connect } from "./server.js";
 import { storedLogin } from "./session.js";
@@ -13,6 +14,7 @@ import { storedLogin } from "./session.js";
  * @property {BlockDb} receipts a client that proves entries
  * @property {BlockDb} states a client that proves that nothing is missing
  * @property {string} keys the verifier keys
+ * @property {string[]} fingerprints
  * @property {boolean} pinned
  */
 
@@ -123,7 +125,7 @@ export async function openTrust(db, signal) {
   const made = JSON.stringify([keys, pinned, storedLogin()?.token]);
   if (last?.made !== made) {
     const [receipts, states] = [connect({ keys, checkpoints }), connect({ keys, checkpoints, proved: true })];
-    last = { made, trust: { receipts, states, keys, pinned } };
+    last = { made, trust: { receipts, states, keys, fingerprints: await fingerprintsOf(keys), pinned } };
   }
   return last.trust;
 }
@@ -145,11 +147,8 @@ export async function contradiction(trust, signal) {
 }
 
 /**
- * The ids of the first few keys.
+ * The fingerprint of each key, as evidence files and `blockdb-cli` show it.
  *
  * @param {string} keys
  */
-export function keyIds(keys) {
-  const ids = keysIn(keys).flatMap((signer) => signer.map((key) => key.split("+")[1]));
-  return ids.slice(0, 4).join(", ") + (ids.length > 4 ? ` and ${ids.length - 4} more` : "");
-}
+export const fingerprintsOf = (keys) => Promise.all(keysIn(keys).flat().map(fingerprintOf));

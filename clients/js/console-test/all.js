@@ -1,0 +1,6 @@
+// The tests of the console in a real browser. They run in one process, because they share the servers.
+
+import "./job.js";
+import "./data.js";
+import "./lies.js";
+import "./people.js";

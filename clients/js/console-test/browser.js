@@ -1,0 +1,116 @@
+// A real browser, and what the tests do with it.
+
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { after } from "node:test";
+import { chromium } from "playwright-core";
+import { work } from "./servers.js";
+
+/** @typedef {import("playwright-core").Page} Page */
+
+const executablePath = String(process.env.PATH)
+  .split(":")
+  .map((directory) => `${directory}/chromium`)
+  .find(existsSync);
+assert.ok(executablePath, "these tests need the program chromium in PATH");
+
+const browser = chromium.launch({
+  executablePath,
+  args: ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-first-run"],
+  chromiumSandbox: process.getuid?.() !== 0,
+});
+after(async () => (await browser).close());
+
+/**
+ * A tab in a new profile. The test fails if a script throws, or if the page breaks its policy or calls another host.
+ *
+ * @param {import("node:test").TestContext} test
+ * @param {{url: string}} server
+ * @param {string} [token] counts as a login
+ */
+export async function tab(test, { url }, token) {
+  const login = { name: "blockdb login /", value: JSON.stringify({ token, name: "somebody", expiresAt: 0 }) };
+  const origins = token ? [{ origin: url, localStorage: [login] }] : [];
+  const context = await (await browser).newContext({ baseURL: url, storageState: { cookies: [], origins } });
+  context.setDefaultTimeout(60_000);
+  /** @type {string[]} */
+  const complaints = [];
+  context.on("weberror", (thrown) => complaints.push(String(thrown.error().stack)));
+  context.on("console", (said) => /Content.Security.Policy/i.test(said.text()) && complaints.push(said.text()));
+  context.on("request", (sent) => /^http(?!:\/\/127\.0\.0\.1:)/.test(sent.url()) && complaints.push(sent.url()));
+  test.after(async () => {
+    await context.unrouteAll({ behavior: "ignoreErrors" });
+    await context.close();
+    assert.deepEqual(complaints, []);
+  });
+  return context.newPage();
+}
+
+/**
+ * Waits until the page has followed its address, and has ended all its checks.
+ *
+ * @param {Page} page
+ */
+export async function settled(page) {
+  const waiting = "[aria-busy=true], [aria-disabled=true], [data-state=checking]";
+  await page.waitForFunction(
+    (busy) => document.querySelector("main")?.dataset.address === location.hash && !document.querySelector(busy),
+    waiting,
+  );
+}
+
+/**
+ * @param {Page} page
+ * @param {string} address such as "table?table=payments"
+ */
+export async function visit(page, address) {
+  if (page.url().endsWith(`/#/${address}`)) {
+    await page.reload();
+  } else {
+    await page.goto(`/#/${address}`);
+  }
+  await settled(page);
+}
+
+/**
+ * Uses a button or a link by keyboard.
+ *
+ * @param {Page} page
+ * @param {string} name
+ */
+export async function press(page, name) {
+  const [button, link] = /** @type {const} */ (["button", "link"]).map((role) => page.getByRole(role, { name, exact: true }));
+  await button.or(link).last().press("Enter");
+  await settled(page);
+}
+
+/**
+ * The states of the marks with words, from top to bottom.
+ *
+ * @param {Page} page
+ * @param {string} [which]
+ */
+export function marks(page, which = "main .mark:not(.alone)") {
+  return page.locator(which).evaluateAll((all) => all.map((mark) => mark.dataset.state).join(" "));
+}
+
+/** @param {Page} page */
+export const textOf = async (page) => (await page.locator("main").innerText()).replace(/\s+/g, " ");
+
+/** @param {Page} page */
+export const keysOf = (page) => page.locator(".records tbody th a").allInnerTexts();
+
+/**
+ * Presses a button that saves a file, and returns its path.
+ *
+ * @param {Page} page
+ * @param {string} name
+ */
+export async function saved(page, name) {
+  const download = page.waitForEvent("download");
+  await press(page, name);
+  assert.deepEqual(await page.locator(".toast").allInnerTexts(), []);
+  const path = `${work}/${crypto.randomUUID()}-${(await download).suggestedFilename()}`;
+  await (await download).saveAs(path);
+  return path;
+}

@@ -1,0 +1,136 @@
+// Logins, roles, and whether everybody can use the pages.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import axe from "axe-core";
+import { keysOf, marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
+import { sharded, single, tokenOfNew } from "./servers.js";
+
+/** @typedef {import("./browser.js").Page} Page */
+
+/** @param {Page} page */
+const menuOf = async (page) => (await page.locator(".menu a").allInnerTexts()).join(" ");
+
+test("one login counts on every page and in every tab", async (t) => {
+  const server = await single;
+  const page = await tab(t, server);
+  await page.goto("/docs");
+  await page.getByRole("link", { name: "Log in", exact: true }).first().click();
+  await settled(page);
+  await page.keyboard.type("maria\twrong password\n");
+  await page.getByRole("alert").waitFor();
+  await page.getByLabel("Password").fill(server.password);
+  await page.keyboard.press("Enter");
+  await page.getByText("Logged in as maria").waitFor();
+  await page.locator("#whoami summary").first().click();
+  await page.locator("#whoami").getByRole("button", { name: "Send" }).click();
+  await page.locator("#whoami [role=status]").getByText('"maria"').waitFor();
+  await page.goto("/check");
+  await page.getByText("Logged in as maria").waitFor();
+
+  const second = await page.context().newPage();
+  await second.goto("/ledger#table=customers&key=acme");
+  await settled(second);
+  assert.match(await textOf(second), /Acme Tools Ltd.* Created by maria/);
+  await second.getByRole("button", { name: "Log out" }).click();
+  await second.getByLabel("Password").waitFor();
+  await page.getByRole("link", { name: "Log in" }).waitFor();
+});
+
+test("each role sees what it may use, and an auditor meets no dead end", async (t) => {
+  const server = await sharded;
+  await server.admin.put("plain", "in a table that is not proved");
+  const auditor = await tab(t, server, await tokenOfNew(server, { name: "only-auditor", role: "auditor" }));
+  /** @type {string[]} */
+  const refused = [];
+  auditor.on("response", (answer) => answer.status() === 403 && refused.push(answer.url()));
+  await visit(auditor, "");
+  assert.equal(await menuOf(auditor), "Overview Browse Ledger Trust");
+  assert.match(await textOf(auditor), /Written to default by root.* 1 member, 3 shards\. Nothing is wrong/);
+  await visit(auditor, "table?table=payments&prefix=acme/2026-03/");
+  assert.equal(await marks(auditor), "proved");
+  await press(auditor, "acme/2026-03/P-1042");
+  assert.match(await textOf(auditor), /Ask the administrator for the role reader.* Changed by jonas/);
+  assert.equal(await marks(auditor), "proved");
+  await saved(auditor, "Save evidence");
+  await visit(auditor, "record?table=invoices&key=acme/2026-06/INV-2183");
+  await press(auditor, "Part of a transaction");
+  assert.equal(await marks(auditor), "proved");
+  await visit(auditor, "table?table=default");
+  await auditor.getByLabel("Key").fill("plain");
+  await press(auditor, "Look up");
+  assert.match(await textOf(auditor), /Written by root/);
+  await auditor.goto("/ledger");
+  await settled(auditor);
+  await press(auditor, "Shard 2");
+  await auditor.getByRole("link", { name: "Block" }).nth(2).click();
+  await settled(auditor);
+  assert.equal(await marks(auditor), "partly");
+  await auditor.locator("tbody a").last().click();
+  await settled(auditor);
+  assert.equal(await marks(auditor), "partly");
+  assert.deepEqual(refused, []);
+
+  const reader = await tab(t, server, await tokenOfNew(server, { name: "sales", role: "reader", table: "customers" }));
+  await visit(reader, "");
+  assert.equal(await menuOf(reader), "Overview Browse Trust");
+  assert.doesNotMatch(await textOf(reader), /payments|Verify now|has stopped/);
+  await press(reader, "Browse");
+  assert.deepEqual(await reader.locator("main h2").allInnerTexts(), ["customers"]);
+  await press(reader, "customers");
+  assert.ok((await keysOf(reader)).includes("private-0017"));
+  assert.equal(await marks(reader), "partly", "a reader cannot prove an erasure");
+
+  const writer = await tab(t, server, await tokenOfNew(server, { name: "feed", role: "writer" }));
+  await visit(writer, "tables");
+  assert.equal(await menuOf(writer), "Overview Import Trust");
+  await press(writer, "Go to the overview");
+  assert.equal(await marks(writer), "proved");
+});
+
+/**
+ * @param {Page} page
+ * @param {string} name
+ */
+async function mustBeAccessible(page, name) {
+  if (!(await page.evaluate("'axe' in window"))) {
+    await page.evaluate(axe.source);
+  }
+  for (const [colorScheme, width] of /** @type {const} */ ([["light", 1280], ["dark", 375]])) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    /** @type {import("axe-core").AxeResults} */
+    const { violations } = await page.evaluate("axe.run({ resultTypes: ['violations'], preload: false })");
+    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+    assert.deepEqual(serious.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), [], `${name}, ${colorScheme}`);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, `the width of ${name}`);
+  }
+}
+
+test("every page is accessible in light and dark, and fits a phone", async (t) => {
+  const server = await sharded;
+  const stranger = await tab(t, server);
+  await visit(stranger, "");
+  await mustBeAccessible(stranger, "the login");
+  const page = await tab(t, server, server.token);
+  const search = "table?table=payments&prefix=acme/&field=date&test=month&value=2026-03&sum=amount&group=method";
+  const steps = [
+    [""],
+    ["tables"],
+    [search, "Add a filter"],
+    ["record?table=customers&key=private-0017"],
+    ["record?table=payments&key=acme/2026-03/P-1042"],
+    ["record?table=payments&key=acme/2026-06/P-1901", "Part of a transaction"],
+    ["ledger?to=3"],
+    ["ledger?block=0", "Proved one by one · by the server’s key"],
+    ["import"],
+    ["trust"],
+  ];
+  for (const [address, button] of steps) {
+    await visit(page, address);
+    if (button) {
+      await press(page, button);
+    }
+    await mustBeAccessible(page, `#/${address}`);
+  }
+});

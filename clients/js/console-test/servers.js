@@ -1,0 +1,120 @@
+// The real servers that the tests of the console share. They have the books of `blockdb-cli demo`, and end with this process.
+
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { cp } from "node:fs/promises";
+import { createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { promisify } from "node:util";
+import { BlockDb } from "../src/index.js";
+
+/** @typedef {{url: string, token: string, admin: BlockDb}} Server `token` is that of the admin */
+
+const bin = `${process.env.BLOCKDB_HOME ?? "target/blockdb"}/bin`;
+const env = { BLOCKDB_JAVA_OPTS: "-XX:TieredStopAtLevel=1 -Xmx400m", BLOCKDB_CDS: "off", ...process.env };
+
+export const work = mkdtempSync(`${tmpdir()}/blockdb-console-`);
+
+/** @type {import("node:child_process").ChildProcess[]} */
+const started = [];
+
+process.once("exit", () => {
+  for (const server of started) {
+    server.kill("SIGKILL");
+  }
+  rmSync(work, { recursive: true, force: true, maxRetries: 10 });
+});
+for (const signal of ["SIGINT", "SIGTERM"]) {
+  process.once(signal, () => process.exit(1));
+}
+
+/**
+ * @param {string[]} words
+ * @param {string} [token]
+ */
+async function cli(words, token) {
+  const options = { env: { ...env, ...(token && { BLOCKDB_TOKEN: token }) } };
+  return (await promisify(execFile)(`${bin}/blockdb-cli`, words, options)).stdout.trim();
+}
+
+async function freePort() {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
+  await once(server.close(), "close");
+  return port;
+}
+
+/** The directory "start" has only an admin. All servers begin with a copy, so they have the same key. */
+const adminToken = (async () => {
+  await cli(["-d", `${work}/start`, "auth", "add-principal", "root", "--role", "admin"]);
+  return cli(["-d", `${work}/start`, "auth", "token", "create", "root"]);
+})();
+
+/**
+ * Starts a server. It keeps this process alive only until it listens.
+ *
+ * @param {string} name
+ * @param {string[]} flags
+ * @returns {Promise<Server>}
+ */
+async function serve(name, flags) {
+  const token = await adminToken;
+  await cp(`${work}/start`, `${work}/${name}`, { recursive: true });
+  const server = spawn(`${bin}/blockdb-server`, ["--data-dir", `${work}/${name}`, ...flags], {
+    env: { ...env, BLOCKDB_AUTH_ENABLED: "true", BLOCKDB_AUTH_PASSWORD_ROUNDS: "100000" },
+  });
+  started.push(server);
+  const outputs = /** @type {import("node:net").Socket[]} */ ([server.stdout, server.stderr]);
+  let said = "";
+  const url = await new Promise((resolve, reject) => {
+    server.on("error", reject).on("close", () => reject(new Error(`the server ${name} has ended: ${said}`)));
+    for (const output of outputs) {
+      output.on("data", (text) => {
+        said += text;
+        const address = /BlockDB server listening on (\S+)\s/.exec(said)?.[1];
+        if (address) {
+          resolve(`http://${address}`);
+        }
+      });
+    }
+  });
+  for (const handle of [server, ...outputs]) {
+    handle.unref();
+  }
+  const admin = new BlockDb(url, { token });
+  await admin.tables();
+  return { url, token, admin };
+}
+
+/** @param {Server} server */
+async function withBooks(server) {
+  /** @type {{password: string}} */
+  const { password } = JSON.parse(await cli(["--url", server.url, "--output", "json", "demo"], server.token));
+  return { ...server, password };
+}
+
+export const single = serve("single", ["--port", "0"]).then(withBooks);
+
+/** A cluster of one member with three shards. */
+export const sharded = Promise.all([freePort(), freePort()])
+  .then(([http, raft]) => serve("sharded", `--port ${http} --raft-port ${raft} --shards 3 --cluster-id a`.split(" ")))
+  .then(withBooks);
+
+/** It has the ledger id and the private key of `single`, and another history. */
+export const rewritten = serve("rewritten", ["--port", "0"]);
+
+/**
+ * Adds a principal, and returns a token of it.
+ *
+ * @param {Server} server
+ * @param {{name: string, role?: string, table?: string}} body
+ */
+export async function tokenOfNew({ admin }, body) {
+  /** @type {{principal: string}} */
+  const { principal } = await admin.request("auth/principals", { body });
+  /** @type {{token: string}} */
+  const { token } = await admin.request("auth/tokens", { body: { principal } });
+  return token;
+}

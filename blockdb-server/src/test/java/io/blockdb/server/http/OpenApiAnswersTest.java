@@ -243,6 +243,9 @@ class OpenApiAnswersTest {
         ask("keys").expect(200);
         ask("rotateKey").expect(200);
         ask("keys").header("Accept: application/json").expect(200);
+        ask("recentWrites").expect(200);
+        ask("batchOfEntry").expect(200);
+        ask("batchOfEntry").with("sequence", 1_000_000).expect(404);
         ask("blocks").expect(200);
         ask("blocks").with("limit", 1).expect(200);
         ask("block").with("values", true).expect(200);
@@ -391,16 +394,17 @@ class OpenApiAnswersTest {
         Asking.Request request = ask(id);
         switch (name) {
             case "prefix", "from", "to", "key" -> {
-                if (type.equals("string") && !id.equals("ingest")) {
+                if (type.equals("string") && !id.equals("ingest") && !id.equals("importFile")) {
                     request.with("encoding", "base64");
                 }
                 request.with(name, "{");
             }
-            case "table", "refused" -> request.with(name, "t".repeat(256));
+            case "table", "refused", "file" -> request.with(name, "t".repeat(256));
             default -> request.with(name, "no such thing");
         }
         Answer answer = request.expect(400);
-        assertTrue(answer.field("message").contains(name), () -> id + " " + name + ": " + answer);
+        // An import names its options as the command line does.
+        assertTrue(answer.field("message").replace('-', '_').contains(name), () -> id + " " + name + ": " + answer);
     }
 
     /** Checks that bodies accept exactly the fields in the description. */

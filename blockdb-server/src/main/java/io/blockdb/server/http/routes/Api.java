@@ -72,11 +72,12 @@ public record Api(
         Relay relay = new Relay(ledgers.holders());
         Targets targets = new Targets(ledgers.holders(), relay);
         Reading reading = new Reading(node, ledgers.blocks(), config.limits());
-        WriteResource writes = new WriteResource(answers, config.limits(), timeout);
+        WriteResource writes = new WriteResource(node, answers, config.limits(), timeout);
         DocsResource docs = new DocsResource();
         List<Route> routes = Stream.of(
                         writes.routes(),
                         new IngestResource(answers, config.limits(), timeout, memory).routes(),
+                        new ImportResource(ledgers.reports(), config.limits(), timeout, memory).routes(),
                         new ReadResource(targets, reading, ledgers.proofs()).routes(),
                         new ScanResource(targets, reading).routes(),
                         new FindResource(targets, reading, timeout).routes(),
@@ -98,6 +99,7 @@ public record Api(
                         new StateResource(targets, reading, ledgers.proofs()).routes(),
                         new EvidenceResource(reading, ledgers.proofs().evidence()).routes(),
                         new BlockResource(targets, reading, ledgers.blocks()).routes(),
+                        new ActivityResource(targets, ledgers.activity()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
                         new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),
                         new HealthResource(node, monitoring, ledgers.reports(), ledgers.backup()).routes(),

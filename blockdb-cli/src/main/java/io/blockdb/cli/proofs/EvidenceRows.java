@@ -1,10 +1,10 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.output.Column;
-import io.blockdb.cli.output.Counts;
+import io.blockdb.text.Counts;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
-import io.blockdb.cli.output.Text;
+import io.blockdb.text.Text;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.Selection;
 import io.blockdb.proof.Checkpoint;

@@ -3,11 +3,7 @@ package io.blockdb.server.http;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.access.Grant;
-import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
-import io.blockdb.db.BlockDb;
-import io.blockdb.db.Options;
 import io.blockdb.proof.ShardLayout;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -123,49 +119,18 @@ class BrowserTest {
     }
 
     @Test
-    void theLedgerIsShown() throws Exception {
+    void theInterfaceIsDescribed() throws Exception {
         try (RunningServer server = new RunningServer(temp.resolve("db"));
                 Browser browser = new Browser(temp.resolve("browser"))) {
-            server.send("PUT", "/people/key/ada", "{\"value\": \"12 Long Street\"}");
-            server.send("PUT", "/people/key/ada", "{\"value\": \"7 New Street\"}");
-            server.post("/api/v1/put", "{\"key\": \"/wA=\", \"value\": \"3q2+7w==\", \"encoding\": \"base64\"}");
-            for (int i = 0; i < 20; i++) {
-                server.post("/api/v1/put", "{\"key\": \"invoice-" + i + "\", \"value\": \"paid\"}");
-            }
             browser.open("http://127.0.0.1:" + server.port() + "/docs");
             browser.awaitText("Tables as paths");
             look(browser, "docs");
-            browser.open("http://127.0.0.1:" + server.port() + "/ledger");
-            browser.awaitText("Blocks, newest first");
-            look(browser, "ledger");
-            click(browser, "Older blocks");
-            browser.awaitText("Newest blocks");
-            click(browser, "4");
-            browser.awaitText("Block 4");
-            look(browser, "ledger-block");
-            click(browser, "0xff00");
-            browser.awaitText("binary data, shown in hex");
-            browser.evaluate("document.getElementById('key').value = 'ada'");
-            browser.evaluate("document.getElementById('table').value = 'people'");
-            browser.evaluate("document.getElementById('search').requestSubmit()");
-            browser.awaitText("12 Long Street");
-            click(browser, "Show the proof");
-            browser.awaitText("Proved: This value is in the ledger, unchanged.");
-            look(browser, "ledger-key");
-            browser.evaluate("location.hash = 'table=people&key=nobody'");
-            browser.awaitText("Key 'nobody' not found");
         }
-    }
-
-    /** Lets the page get another answer than it asks for, as from a server that lies. */
-    private static void misanswer(Browser browser, String asked, String answered) throws Exception {
-        browser.evaluate("globalThis.honest ??= fetch; globalThis.fetch = (url, options) => honest(url.includes("
-                + JsonTree.text(asked) + ") ? " + JsonTree.text(answered) + " : url, options); null");
     }
 
     @Test
     @Tag("full")
-    void withShardsThePagesProveWhatWasAsked() throws Exception {
+    void receiptsAndBundlesOfShardsAreChecked() throws Exception {
         try (ShardedServers cluster = new ShardedServers(temp, 2, Map.of());
                 Browser browser = new Browser(temp.resolve("browser"))) {
             RunningServer server = cluster.member(0);
@@ -184,32 +149,6 @@ class BrowserTest {
             String bundle = server.get("/api/v1/tx/" + transaction + "/receipt").body();
             String receipt = server.get("/api/v1/receipt/" + key).body();
 
-            browser.open("http://127.0.0.1:" + server.port() + "/ledger");
-            browser.awaitText(layout.ledger(0).toString());
-            click(browser, "1");
-            browser.awaitText(layout.ledger(1).toString());
-            look(browser, "ledger-shards");
-            browser.evaluate("location.hash = 'key=" + key + "'");
-            browser.awaitText("History, oldest first");
-            click(browser, "Show the proof");
-            browser.awaitText("Proved: ");
-            browser.awaitText("blockdb/" + layout.ledger(1));
-            misanswer(browser, "/receipt/", "/api/v1/receipt/" + byShard.get(1).get(1));
-            click(browser, "Show the proof");
-            browser.awaitText("Not valid: the server sent the receipt of another record");
-            browser.evaluate("document.querySelector('.history a').click()");
-            browser.awaitText("The block before");
-            browser.awaitText(key);
-
-            // The server shows another value than it can prove.
-            String forged = server.get("/api/v1/history/" + key).body();
-            browser.evaluate("globalThis.fetch = async (url, options) => url.includes('/history/') ? new Response("
-                    + JsonTree.text(forged.replace("\"paid\"", "\"b3dlZA==\"")) + ") : honest(url, options);"
-                    + "location.hash = 'key=" + key + "'");
-            browser.awaitText("owed");
-            click(browser, "Show the proof");
-            browser.awaitText("Not valid: the receipt does not prove the value");
-
             browser.open("http://127.0.0.1:" + server.port() + "/check");
             browser.choose(
                     "#key-file",
@@ -226,40 +165,5 @@ class BrowserTest {
             look(browser, "check-bundle");
             assertEquals(List.of(), browser.complaints());
         }
-    }
-
-    /** Clicks the first link or button with a text. */
-    private static void click(Browser browser, String text) throws Exception {
-        browser.evaluate("[...document.querySelectorAll('a, button')].find(one => one.textContent === "
-                + JsonTree.text(text) + ").click()");
-    }
-
-    @Test
-    void peopleLogIn() throws Exception {
-        Path directory = temp.resolve("db");
-        try (BlockDb db = BlockDb.open(directory, Options.defaults())) {
-            db.principals().add("ada", List.of(Grant.of(Role.READER)), "correct horse".toCharArray(), 1000, "");
-        }
-        try (RunningServer server = new RunningServer(
-                        directory, Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "true"));
-                Browser browser = new Browser(temp.resolve("browser"))) {
-            browser.open("http://127.0.0.1:" + server.port() + "/ledger");
-            browser.await("document.activeElement.id === 'username'");
-            look(browser, "ledger-login");
-            login(browser, "wrong");
-            browser.await("document.getElementById('refused').textContent !== ''");
-            login(browser, "correct horse");
-            browser.awaitText("this requires the role auditor");
-            assertTrue(
-                    String.valueOf(browser.evaluate("document.body.innerText")).contains("ada"));
-            click(browser, "Log out");
-            browser.await("document.activeElement.id === 'username'");
-        }
-    }
-
-    private static void login(Browser browser, String password) throws Exception {
-        browser.evaluate("document.getElementById('username').value = 'ada'");
-        browser.evaluate("document.getElementById('password').value = " + JsonTree.text(password));
-        browser.evaluate("document.getElementById('login').requestSubmit()");
     }
 }

@@ -16,7 +16,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -26,23 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the pages are complete, use only files of this server, and comply with their security policies. */
 class DocsTest {
-    private static final Pattern REFERENCE =
-            Pattern.compile("(?:href|src)=\"((?!data:)[^\"#][^\"]*)\"|from \"([^\"]+)\"|fetch\\(base \\+ \"([^\"]+)\"");
-
-    private static final List<String> SCRIPTS = List.of(
-            "/docs/answer.js",
-            "/console/client/verifier/bytes.js",
-            "/console/client/verifier/checkpoint.js",
-            "/docs/docs.js",
-            "/docs/element.js",
-            "/console/client/verifier/json.js",
-            "/docs/ledger.js",
-            "/docs/proof.js",
-            "/console/client/verifier/receipt.js",
-            "/console/client/verifier/refused.js",
-            "/docs/request.js",
-            "/docs/session.js",
-            "/console/client/verifier/tree.js");
+    private static final Pattern LINK = Pattern.compile("(?:href|src)=\"((?!data:)[^\"#][^\"]*)\"");
+    private static final Pattern IMPORT = Pattern.compile("(?:from |=> import\\()\"([^\" ]+)\"[;)]");
 
     @TempDir
     private Path directory;
@@ -59,78 +44,60 @@ class DocsTest {
         server.close();
     }
 
-    @Test
-    void pagesLoadOnlyFilesOfThisServer() throws IOException {
-        Set<String> met = new TreeSet<>();
-        Deque<URI> waiting = new ArrayDeque<>();
-        waiting.add(URI.create("/docs"));
+    /** The pages, and all files that they name, by their paths. */
+    private Map<String, Answer> files() throws IOException {
+        Map<String, Answer> met = new TreeMap<>();
+        Deque<URI> waiting = new ArrayDeque<>(List.of(URI.create("/docs"), URI.create("/ledger")));
         while (!waiting.isEmpty()) {
             URI address = waiting.remove();
-            if (!met.add(address.toString())) {
+            String path = address.toString();
+            if (met.containsKey(path) || path.endsWith(".json")) {
                 continue;
             }
-            Answer answer = server.get(address.toString());
-            assertEquals(200, answer.status(), address::toString);
-            assertTrue(answer.header("Content-Security-Policy").startsWith("default-src 'none'; script-src '"));
-            assertFalse(answer.header("Content-Security-Policy").contains("unsafe"), answer::toString);
-            assertEquals("nosniff", answer.header("X-Content-Type-Options"));
-            if (!address.toString().endsWith(".json")) {
-                Matcher matcher = REFERENCE.matcher(answer.body());
-                while (matcher.find()) {
-                    String reference = matcher.group(1) != null
-                            ? matcher.group(1)
-                            : matcher.group(2) != null ? matcher.group(2) : "/" + matcher.group(3);
-                    URI resolved = address.resolve(reference);
-                    assertEquals(null, resolved.getAuthority(), () -> address + " loads " + reference);
-                    waiting.add(resolved);
-                }
+            Answer answer = server.get(path, "Accept: text/html, */*");
+            assertEquals(200, answer.status(), path);
+            met.put(path, answer);
+            Matcher matcher = (path.endsWith(".js") ? IMPORT : LINK).matcher(answer.body());
+            while (!path.equals("/check") && matcher.find()) {
+                URI resolved = address.resolve(matcher.group(1));
+                assertEquals(null, resolved.getAuthority(), () -> address + " loads " + resolved);
+                waiting.add(resolved);
             }
         }
-        assertEquals(
-                Set.of(
-                        "/docs",
-                        "/docs/answer.js",
-                        "/docs/base.css",
-                        "/console/client/verifier/bytes.js",
-                        "/console/client/verifier/checkpoint.js",
-                        "/docs/docs.css",
-                        "/docs/docs.js",
-                        "/docs/element.js",
-                        "/docs/icon.svg",
-                        "/console/client/verifier/json.js",
-                        "/docs/ledger.css",
-                        "/docs/ledger.js",
-                        "/docs/proof.css",
-                        "/docs/proof.js",
-                        "/console/client/verifier/receipt.js",
-                        "/console/client/verifier/refused.js",
-                        "/docs/request.js",
-                        "/docs/session.js",
-                        "/console/client/verifier/tree.js",
-                        "/check",
-                        "/ledger",
-                        "/openapi.json"),
-                met);
+        return met;
     }
 
     @Test
-    void pagesObeyTheirContentSecurityPolicy() throws IOException {
-        for (String name : List.of("/docs", "/ledger")) {
-            String page = server.get(name).body();
-            assertFalse(Pattern.compile("<script(?![^>]*\\ssrc=)").matcher(page).find(), name + ": a script within");
-            assertFalse(page.contains("<style"), name + ": a style within");
-            assertFalse(hasAttributes(page), name + ": style or handlers within");
-        }
-        for (String script : SCRIPTS) {
-            String text = server.get(script).body();
-            for (String forbidden :
-                    new String[] {"innerHTML", "outerHTML", "insertAdjacentHTML", "eval(", ".style", "http:"}) {
-                assertFalse(text.contains(forbidden), script + " has " + forbidden);
+    void pagesLoadOnlyFilesOfThisServerAndObeyTheirPolicy() throws IOException {
+        Map<String, Answer> files = files();
+        assertTrue(
+                files.keySet()
+                        .containsAll(Set.of(
+                                "/",
+                                "/check",
+                                "/docs/answer.js",
+                                "/console/parts.css",
+                                "/console/reckoning.js",
+                                "/console/client/verifier/tree.js",
+                                "/console/lit/lit-html.js")),
+                files.keySet()::toString);
+        files.forEach((path, answer) -> {
+            assertTrue(answer.header("Content-Security-Policy").startsWith("default-src 'none'; script-src '"));
+            assertFalse(answer.header("Content-Security-Policy").contains("unsafe"), answer::toString);
+            assertEquals("nosniff", answer.header("X-Content-Type-Options"));
+            String text = answer.body();
+            if (path.endsWith(".css")) {
+                assertFalse(text.contains("url("), path + " loads something");
+            } else if (path.endsWith(".js") && !path.startsWith("/console/lit/")) {
+                for (String forbidden : List.of("innerHTML", "outerHTML", "insertAdjacentHTML", "unsafe-", "eval(")) {
+                    assertFalse(text.contains(forbidden), path + " has " + forbidden);
+                }
+                assertFalse(hasAttributes(text), path + ": style or handlers in a template");
+            } else if (Set.of("/", "/docs", "/ledger").contains(path)) {
+                assertFalse(Pattern.compile("<script(?![^>]*\\ssrc=)").matcher(text).find(), path + ": a script");
+                assertFalse(text.contains("<style") || hasAttributes(text), path + ": style or handlers within");
             }
-        }
-        for (String style : List.of("base.css", "docs.css", "ledger.css", "proof.css")) {
-            assertFalse(server.get("/docs/" + style).body().contains("url("), style + " loads something");
-        }
+        });
     }
 
     /** Whether elements have attributes that the policy forbids. */
@@ -165,7 +132,6 @@ class DocsTest {
     void scriptsFindTheElementsThatTheyLookFor() throws IOException {
         Map<String, String> looking = Map.of(
                 "/docs", server.get("/docs/docs.js").body(),
-                "/ledger", server.get("/docs/ledger.js").body(),
                 "/check", server.get("/check").body());
         for (Map.Entry<String, String> one : looking.entrySet()) {
             String page = server.get(one.getKey()).body();

@@ -79,7 +79,7 @@ function happeningsOf(page, change, before, until, first) {
       title: doneBy("Erased", erasure.revision),
       check: erasure.check,
       body: html`<p>Reason: ${reason ? stored(reason, 2000) : "none was given"}</p>
-        <p class="soft">The value of ${time(at)} is gone for good.</p>`,
+        <p class="soft">The value of ${time(at)} was removed from the database.</p>`,
     });
   }
   return all;

@@ -7,12 +7,14 @@ import {
   RefusedError,
   UnreachableError,
 } from "./errors.js";
+import { Servers } from "./servers.js";
 
 /** @import { Call, HttpOptions, Query } from "./types.js" */
 
 /** Failures of Node's fetch before it has sent anything. A browser does not tell, so there each request may have arrived. */
 const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/;
 const NO_HANDSHAKE = /CERT|^UNABLE_TO_VERIFY|^ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)$/;
+const ID_TIMEOUT = 1000;
 const TIMER_MAX = 2 ** 31 - 1;
 
 /**
@@ -117,7 +119,6 @@ export class Exchange {
   #options;
   #call;
   server;
-  timeout;
 
   /**
    * @param {string} server
@@ -127,7 +128,6 @@ export class Exchange {
   constructor(server, call, options) {
     call.signal?.throwIfAborted();
     this.server = server;
-    this.timeout = call.timeout;
     this.#call = call;
     this.#options = options;
     call.signal?.addEventListener("abort", this.close);
@@ -247,19 +247,13 @@ export class Http {
   timeout;
   retryFor;
   maxAnswerBytes;
-  #current = 0;
 
   /**
    * @param {readonly string[]} servers
    * @param {HttpOptions} options
    */
   constructor(servers, options) {
-    this.#servers = servers.map((server) => {
-      if (!/^https?:\/\/[^?#@]+$/.test(server)) {
-        throw new TypeError("an address must look like http://localhost:8080, without a query or a password");
-      }
-      return new URL(server).href.replace(/\/+$/, "");
-    });
+    this.#servers = new Servers(servers, (server) => this.#idOf(server));
     this.#options = options;
     this.timeout = options.timeout ?? 15_000;
     this.retryFor = options.retryFor ?? 60_000;
@@ -290,7 +284,7 @@ export class Http {
    * @returns {Exchange}
    */
   exchange(call) {
-    return new Exchange(this.#servers[this.#current], call, this.#options);
+    return new Exchange(this.#servers.current, call, this.#options);
   }
 
   /**
@@ -299,8 +293,23 @@ export class Http {
    * @param {string} server
    */
   avoid(server) {
-    if (this.#servers[this.#current] === server) {
-      this.#current = (this.#current + 1) % this.#servers.length;
+    this.#servers.avoid(server);
+  }
+
+  /**
+   * Asks a server for its id in the cluster, without credentials.
+   *
+   * @param {string} server
+   */
+  async #idOf(server) {
+    const exchange = new Exchange(server, { path: "/health/live" }, this.#options);
+    try {
+      const { ok, headers } = await exchange.within(ID_TIMEOUT, () => exchange.request(undefined));
+      return ok ? headers.get("X-BlockDB-Node") : null;
+    } catch {
+      return null;
+    } finally {
+      exchange.close();
     }
   }
 
@@ -357,7 +366,7 @@ export class Http {
         const authorization = await this.authorization();
         const exchange = this.exchange(call);
         try {
-          return await this.#attempt(exchange, authorization, read);
+          return await this.#attempt(call, exchange, authorization, read);
         } catch (error) {
           const failure = /** @type {BlockDbError} */ (error);
           const status = failure instanceof RefusedError ? failure.status : undefined;
@@ -385,14 +394,15 @@ export class Http {
 
   /**
    * @template T
+   * @param {Call} call
    * @param {Exchange} exchange
    * @param {string | undefined} authorization
    * @param {(text: string) => T} read
    * @returns {Promise<T>}
    */
-  async #attempt(exchange, authorization, read) {
+  async #attempt(call, exchange, authorization, read) {
     const [{ ok, status, headers }, body] = await exchange
-      .within(exchange.timeout ?? this.timeout, async () => {
+      .within(call.timeout ?? this.timeout, async () => {
         const response = await exchange.request(authorization);
         return /** @type {const} */ ([response, await this.bodyOf(response)]);
       })
@@ -402,6 +412,9 @@ export class Http {
     }
     if (!ok) {
       throw new MalformedAnswerError(`${exchange.server} answers with a redirect: give the client its target`);
+    }
+    if (call.write) {
+      this.#servers.written(exchange.server, headers.get("X-BlockDB-Leader"));
     }
     try {
       return read(toText(body));

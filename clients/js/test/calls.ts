@@ -7,6 +7,22 @@ import { all, Front, keysOf } from "./support.js";
 const table = "versions";
 
 describe("calls", { timeout: 120_000 }, () => {
+  test("request reaches other routes, and sends a write only once", async (t) => {
+    const front = await Front.start(t, (await single).url);
+    const db = new BlockDb(front.url);
+    const query = { table: "requested", format: "csv", key: "id" };
+    const report = await db.request<{ imported: number }>("import", { query, body: new Blob(["id,n\na,1\n"]) });
+    assert.equal(report.imported, 1);
+    assert.equal((await db.request<{ status: string }>("/health/live")).status, "live");
+    assert.match(await db.requestText("ledger/checkpoint"), /^blockdb\//);
+    await assert.rejects(db.request("keys/a", { method: "PATCH", body: {} }), { name: "RefusedError" });
+
+    front.answer = () => "cut";
+    const asked = front.asked.length;
+    await assert.rejects(db.request("put", { body: { key: "k", value: "v" } }), { name: "OutcomeUnknownError" });
+    assert.equal(front.asked.length, asked + 1);
+  });
+
   test("keys and values have any bytes", async () => {
     const { db } = await single;
     const texts = ["..", ".", "a/../b", "%2F", "\0", "?#+ &", "\ufeffé€😀", "k".repeat(64_000)];

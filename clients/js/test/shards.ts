@@ -48,6 +48,31 @@ function forgeShard(keyOfShard1: string, table: string, key: string) {
 }
 
 describe("a cluster with shards", { timeout: 240_000 }, () => {
+  test("writes to one shard follow its leader", async () => {
+    const { urls } = await cluster;
+    const put = { table: "followed", key: keyIn("followed", 1), value: "v" };
+    const init = { method: "POST", body: JSON.stringify(put), headers: { "Content-Type": "application/json" } };
+    const named = await Promise.all(
+      urls.map(async (url) => (await fetch(`${url}/api/v1/put`, init)).headers.has("X-BlockDB-Leader")),
+    );
+    const [follower, leader] = [urls[named.indexOf(true)], urls[named.indexOf(false)]];
+
+    const asked: string[] = [];
+    const db = new BlockDb([follower, leader], {
+      token: "secret",
+      fetch: (url, { headers, ...rest }) => {
+        const { Authorization, ...others } = headers as Record<string, string>;
+        asked.push(`${url} ${Authorization}`);
+        return fetch(url, { ...rest, headers: others });
+      },
+    });
+    while (!asked.at(-1)?.startsWith(`${leader}/api/v1/batch`)) {
+      await db.put(put.key, put.value, { table: put.table });
+    }
+    assert.ok(asked.filter((request) => request.startsWith(`${follower}/api/v1/batch`)).length >= 32);
+    assert.ok(asked.includes(`${leader}/health/live undefined`));
+  });
+
   test("the first key of shard 0 proves all shards, at each member", async () => {
     const { urls, keys } = await cluster;
     for (const [member, url] of urls.entries()) {

@@ -29,11 +29,21 @@ const LABELS = /** @type {Record<string, string>} */ ({
 
 const SEPARATORS = { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Bar |" };
 const FORMATS = { csv: "CSV", tsv: "TSV", jsonl: "JSON" };
-const ENCODINGS = ["UTF-8", "windows-1252", "windows-1250", "windows-1251", "ISO-8859-15", "UTF-16LE", "Shift_JIS", "GBK"];
+const ENCODINGS = [
+  "UTF-8",
+  "windows-1252",
+  "windows-1250",
+  "windows-1251",
+  "ISO-8859-15",
+  "UTF-16LE",
+  "Shift_JIS",
+  "GBK",
+];
 const DATES = ["dd.MM.yyyy", "dd/MM/yyyy", "MM/dd/yyyy", "dd.MM.yy", "MM/dd/yy", "dd-MMM-yy", "yyyyMMdd"];
 
 /** @param {string} message of the server */
-export const inWords = (message) => message.replace(/--[a-z-]+/g, (option) => (LABELS[option] ? `“${LABELS[option]}”` : option));
+export const inWords = (message) =>
+  message.replace(/--[a-z-]+/g, (option) => (LABELS[option] ? `“${LABELS[option]}”` : option));
 
 /** @param {string} column */
 export const isIdentifier = (column) => /^(.*[ _-])?(id|key|no\.?|nr\.?|number)$/i.test(column);
@@ -43,7 +53,13 @@ export const isIdentifier = (column) => /^(.*[ _-])?(id|key|no\.?|nr\.?|number)$
  * @param {string | null} table the one that the address names
  */
 export function newChoices(file, table) {
-  const stem = file.replace(/\..*/, "").replace(/[^A-Za-z0-9]+/g, "-").replace(/^-|-$/g, "").slice(0, 40).toLowerCase() || "imported";
+  const stem =
+    file
+      .replace(/\..*/, "")
+      .replace(/[^A-Za-z0-9]+/g, "-")
+      .replace(/^-|-$/g, "")
+      .slice(0, 40)
+      .toLowerCase() || "imported";
   return {
     table: table ?? stem,
     /** "column NAME", "template" or "export"; empty until it was guessed. */
@@ -131,7 +147,8 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
     }
   };
   /** @type {(label: string, name: TextChoice, options: Record<string, string>, first: string) => unknown} */
-  const choice = (label, name, options, first) => select(label, [["", first], ...Object.entries(options)], choices[name], setter(name));
+  const choice = (label, name, options, first) =>
+    select(label, [["", first], ...Object.entries(options)], choices[name], setter(name));
   /** @type {(label: string, name: TextChoice, hint?: string, suggestions?: string[]) => unknown} */
   const text = (label, name, hint = "", suggestions = []) => html`<label><span>${label}</span>
     <input name=${name} .value=${choices[name]} placeholder=${hint} list="import-${name}" autocomplete="off" spellcheck="false"
@@ -147,8 +164,11 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
   };
   /** @param {string} column */
   const typeOf = (column) =>
-    select(html`<bdi>${visible(column)}</bdi>`, Object.entries({ "": "Text", number: "Number", date: "Date" }), choices.types.get(column) ?? "", (type) =>
-      type ? choices.types.set(column, type) : choices.types.delete(column),
+    select(
+      html`<bdi>${visible(column)}</bdi>`,
+      Object.entries({ "": "Text", number: "Number", date: "Date" }),
+      choices.types.get(column) ?? "",
+      (type) => (type ? choices.types.set(column, type) : choices.types.delete(column)),
     );
   /** @param {string | number | undefined} what */
   const found = (what) => (what ? `Found: ${what}` : "Recognize");
@@ -160,7 +180,13 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
   };
   const rows = report?.format !== "jsonl";
   const separator = /** @type {Record<string, string>} */ (SEPARATORS)[report?.separator ?? ""];
-  const footers = { auto: "Leave them out", 1: "Leave out the last row", 2: "Leave out the last 2 rows", 3: "Leave out the last 3 rows", 0: "They are records" };
+  const footers = {
+    auto: "Leave them out",
+    1: "Leave out the last row",
+    2: "Leave out the last 2 rows",
+    3: "Leave out the last 3 rows",
+    0: "They are records",
+  };
   const ofRows = html`${choice(LABELS["--separator"], "separator", SEPARATORS, found(!choices.separator ? separator : ""))}
     ${text(LABELS["--header-line"], "headerLine", found(report?.header_line))}
     ${choice(LABELS["--skip-footer"], "footer", footers, "Warn about them")}`;

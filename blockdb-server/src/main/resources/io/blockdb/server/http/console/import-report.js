@@ -41,7 +41,12 @@ import { counted, digits, sentence } from "./text.js";
 export function fieldsOf({ value = "" }) {
   try {
     const fields = value.startsWith("{") ? Object.entries(/** @type {object} */ (parseJson(value, String))) : undefined;
-    return fields && Object.fromEntries(fields.map(([name, field]) => [name, typeof field === "string" ? field : JSON.stringify(field)]));
+    return (
+      fields &&
+      Object.fromEntries(
+        fields.map(([name, field]) => [name, typeof field === "string" ? field : JSON.stringify(field)]),
+      )
+    );
   } catch {
     return undefined;
   }
@@ -54,16 +59,22 @@ function recordsGrid({ rows, columns }) {
   const names = parsed.every(Boolean) ? Object.keys(Object.assign({}, ...parsed)) : [];
   /** @param {string} name */
   const style = (name) => (columns?.[name] === "number" ? "number" : "");
-  const head = names.length > 0 ? names.map((name) => html`<th scope="col" class=${style(name)}>${stored(name, 40)}</th>`) : ["Value"];
+  const head =
+    names.length > 0
+      ? names.map((name) => html`<th scope="col" class=${style(name)}>${stored(name, 40)}</th>`)
+      : ["Value"];
   /** @type {(record: Line, i: number) => unknown} */
   const cells = ({ action, value = "" }, i) =>
     names.length > 0
       ? names.map((name) => html`<td class=${style(name)}>${stored(parsed[i]?.[name] ?? "", 60)}</td>`)
       : html`<td>${action === "delete" ? "Deletes the key" : stored(value, 120)}</td>`;
   const body = records.map(
-    (record, i) => html`<tr><td class="tight soft">${record.line}</td><th scope="row">${stored(record.key ?? "", 60)}</th>${cells(record, i)}</tr>`,
+    (record, i) =>
+      html`<tr><td class="tight soft">${record.line}</td><th scope="row">${stored(record.key ?? "", 60)}</th>${cells(record, i)}</tr>`,
   );
-  return records.length > 0 ? html`<h3>The first records</h3>${grid("The first records", ["Line", "Key", ...head], body)}` : nothing;
+  return records.length > 0
+    ? html`<h3>The first records</h3>${grid("The first records", ["Line", "Key", ...head], body)}`
+    : nothing;
 }
 
 /** @param {Line[]} lines */

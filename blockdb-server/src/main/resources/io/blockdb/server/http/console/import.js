@@ -1,6 +1,6 @@
 // The page that imports a file. The server reads the file, so the page shows what `blockdb-cli import` would do.
 
-import { RefusedError } from "./client/index.js";
+import { OutcomeUnknownError, RefusedError } from "./client/index.js";
 import { inWords, isIdentifier, newChoices, optionsForm, queryOf } from "./import-options.js";
 import { fieldsOf, reportView } from "./import-report.js";
 import { keyed } from "./lit/directives/keyed.js";
@@ -77,7 +77,9 @@ class Job {
       if (error instanceof RefusedError && error.status === 401) {
         this.page.reload();
       }
-      Object.assign(this, { report: undefined, problem: inWords(explained(error)) });
+      // The client cannot know that a dry run writes nothing.
+      const failure = error instanceof OutcomeUnknownError ? error.cause : error;
+      Object.assign(this, { report: undefined, problem: inWords(explained(failure)) });
     }
     this.checking = undefined;
     this.page.redraw();
@@ -191,7 +193,9 @@ function jobView(job, tables, createVersioned) {
   const { page, report, choices } = job;
   if (report && !report.dry_run) {
     const shown = report.rows.find((row) => row.table)?.table ?? choices.table;
-    const link = page.user.sees(shown) ? html` <a href=${address("table", { table: shown })}>Open the table</a>` : nothing;
+    const link = page.user.sees(shown)
+      ? html` <a href=${address("table", { table: shown })}>Open the table</a>`
+      : nothing;
     return html`<div role="status">
         ${notice(report.failed > 0 ? "warn" : "good", html`${counted(report.imported, "record was", "records were")} written.${link}`)}
       </div>

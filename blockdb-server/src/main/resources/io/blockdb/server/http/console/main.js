@@ -28,6 +28,7 @@ const ROUTES = [
   ["record", { section: "Browse", load: () => import("./record.js"), allowed: (user) => user.sees() }],
   ["transaction", { section: "Browse", load: () => import("./transaction.js"), allowed: (user) => user.sees() }],
   ["ledger", { section: "Ledger", load: () => import("./ledger.js"), allowed: (user) => user.audits }],
+  ["import", { section: "Import", load: () => import("./import.js"), allowed: (user) => user.writes() }],
   ["trust", { section: "Trust", load: () => import("./pinning.js") }],
 ];
 

@@ -51,6 +51,7 @@ class ArchitectureTest {
             Map.entry("witness", List.of("base", "io", "proof")),
             Map.entry("manifest", List.of("base", "io")),
             Map.entry("compaction", List.of("base", "io", "sstable", "manifest")),
+            Map.entry("evidence", List.of("base", "proof", "anchors", "db", "service")),
             Map.entry("service", List.of("base", "proof", "access", "locks", "ledger", "db")),
             Map.entry(
                     "db",
@@ -77,6 +78,7 @@ class ArchitectureTest {
     /** For each package, the third-party packages that it may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
             Map.entry("io", List.of("net.openhft..", "com.sun.nio.file..")),
+            Map.entry("evidence", List.of("com.fasterxml.jackson.core..")),
             Map.entry("input", List.of("com.fasterxml.jackson.core..")),
             Map.entry("rows", List.of("com.fasterxml.jackson.core..")),
             Map.entry("imports", List.of("com.fasterxml.jackson.core..")),

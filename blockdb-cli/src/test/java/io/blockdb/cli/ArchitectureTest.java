@@ -53,6 +53,7 @@ class ArchitectureTest {
                 "io.blockdb.imports",
                 "io.blockdb.access",
                 "io.blockdb.anchors",
+                "io.blockdb.evidence",
                 "io.blockdb.proof",
                 "io.blockdb.base",
                 "io.blockdb.bucket",

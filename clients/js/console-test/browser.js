@@ -79,7 +79,9 @@ export async function visit(page, address) {
  * @param {string} name
  */
 export async function press(page, name) {
-  const [button, link] = /** @type {const} */ (["button", "link"]).map((role) => page.getByRole(role, { name, exact: true }));
+  const [button, link] = /** @type {const} */ (["button", "link"]).map((role) =>
+    page.getByRole(role, { name, exact: true }),
+  );
   await button.or(link).last().press("Enter");
   await settled(page);
 }

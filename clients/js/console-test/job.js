@@ -51,7 +51,10 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     const file = await saved(page, "Save evidence");
 
     await press(page, "acme/2026-03/P-1042");
-    assert.match(await textOf(page), /Created by bank-feed .* Changed by jonas .* amount from 12480\.00 → to 10480\.00/);
+    assert.match(
+      await textOf(page),
+      /Created by bank-feed .* Changed by jonas .* amount from 12480\.00 → to 10480\.00/,
+    );
     assert.match(await textOf(page), /Legal hold tax-audit-2026/);
     assert.equal(await marks(page, ".mark"), "proved proved proved proved");
     const ofRecord = await saved(page, "Save evidence");
@@ -60,7 +63,10 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     assert.equal(await verdictOf(page, file), "outcome valid");
     assert.match(await textOf(page), /P-1042.*12480\.00.*10480\.00/);
     const whole = await readFile(file, "utf8");
-    const forgeries = [whole.replace("10480.00", "10490.00"), whole.replace(/^\{"record":"acme\/2026-03\/P-1042".*\n/gm, "")];
+    const forgeries = [
+      whole.replace("10480.00", "10490.00"),
+      whole.replace(/^\{"record":"acme\/2026-03\/P-1042".*\n/gm, ""),
+    ];
     for (const [i, forged] of forgeries.entries()) {
       assert.notEqual(forged, whole);
       await writeFile(`${file}-${i}.html`, forged);
@@ -85,7 +91,10 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     }
     await press(page, "Part of a transaction");
     assert.match(await textOf(page), /2 writes by maria/);
-    assert.deepEqual((await page.locator("main h3").allInnerTexts()).sort(), ["acme/2026-06/INV-2183", "acme/2026-06/P-1901"]);
+    assert.deepEqual((await page.locator("main h3").allInnerTexts()).sort(), [
+      "acme/2026-06/INV-2183",
+      "acme/2026-06/P-1901",
+    ]);
     assert.equal(await marks(page), "proved");
   });
 

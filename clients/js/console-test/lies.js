@@ -24,8 +24,20 @@ const LIES = [
   ["a missing last record", LIST, "scan", ({ entries }) => entries.pop(), "failed"],
   ["a false erasure", LIST, "scan", ({ entries }) => Object.assign(entries[0], { value: null }), "failed"],
   ["a sum without a record", LIST + "&sum=amount", "scan", ({ entries }) => entries.shift(), "failed failed"],
-  ["another amount in a search", "table?table=payments&field=amount&test=min&value=9000", "find", ({ entries }) => cheaper(entries[0]), "failed"],
-  ["another author", RECORD, "history/*", ({ revisions }) => Object.assign(revisions[1], { author_name: "maria" }), "failed"],
+  [
+    "another amount in a search",
+    "table?table=payments&field=amount&test=min&value=9000",
+    "find",
+    ({ entries }) => cheaper(entries[0]),
+    "failed",
+  ],
+  [
+    "another author",
+    RECORD,
+    "history/*",
+    ({ revisions }) => Object.assign(revisions[1], { author_name: "maria" }),
+    "failed",
+  ],
   ["another time", RECORD, "history/*", ({ revisions }) => revisions[1].timestamp++, "failed"],
   ["a hidden first value", RECORD, "history/*", ({ revisions }) => revisions.shift(), "failed"],
   ["a hidden last change", RECORD, "history/*", ({ revisions }) => revisions.pop(), "outdated"],
@@ -107,7 +119,9 @@ test("with a pin, the console refuses a rewritten history and another key", asyn
   assert.match(await textOf(second), /Nothing is pinned.*This is not a verifier key/);
   await second.getByLabel("File with the key").setInputFiles(key);
   await second.getByLabel("File with the checkpoint").setInputFiles(checkpoint);
-  await second.waitForFunction(() => [...document.querySelectorAll("textarea")].every(({ value }) => value.endsWith("\n")));
+  await second.waitForFunction(() =>
+    [...document.querySelectorAll("textarea")].every(({ value }) => value.endsWith("\n")),
+  );
   await press(second, "Pin");
   await second.getByText("The server contradicts what you have pinned").waitFor();
   await press(second, "Remove the pin");

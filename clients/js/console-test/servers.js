@@ -91,7 +91,7 @@ async function serve(name, flags) {
 /** @param {Server} server */
 async function withBooks(server) {
   /** @type {{password: string}} */
-  const { password } = JSON.parse(await cli(["--url", server.url, "--output", "json", "demo"], server.token));
+  const { password } = JSON.parse(await cli(["--url", server.url, "demo", "--output", "json"], server.token));
   return { ...server, password };
 }
 

@@ -71,7 +71,8 @@ export class History {
       cursor = answer?.cursor ?? undefined;
       if (first && cursor !== undefined) {
         const newest = await current(this.#page, { table, key, ledger });
-        const doubt = () => notComplete(this.#page, "Whether this is the newest value. Show the later changes to see that.");
+        const doubt = () =>
+          notComplete(this.#page, "Whether this is the newest value. Show the later changes to see that.");
         this.present = newest && { ...newest, check: checkList(this.#page, [newest.check], [doubt()]) };
       }
       const revisions = answer?.revisions.map((one) => revisionOf(one, { table, key, ledger: answer.ledger_id }));

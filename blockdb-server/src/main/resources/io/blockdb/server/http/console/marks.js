@@ -130,7 +130,9 @@ export class Check {
 /** @param {string[]} fingerprints */
 export function fingerprintList(fingerprints) {
   const list = html`<ul class="fingerprints">${fingerprints.map((one) => html`<li><code>${one}</code></li>`)}</ul>`;
-  return fingerprints.length > 3 ? html`<details><summary>${fingerprints.length} keys</summary>${list}</details>` : list;
+  return fingerprints.length > 3
+    ? html`<details><summary>${fingerprints.length} keys</summary>${list}</details>`
+    : list;
 }
 
 /** @param {import("./trust.js").Trust} trust */
@@ -160,5 +162,7 @@ export function serversWord(page, why) {
  */
 export function evidenceButton(page, selection) {
   const save = async () => saveEvidence((await page.trust()).receipts, selection);
-  return selection.table.startsWith("_") ? undefined : action(page, "Save evidence", save, { sign: "save", primary: true });
+  return selection.table.startsWith("_")
+    ? undefined
+    : action(page, "Save evidence", save, { sign: "save", primary: true });
 }

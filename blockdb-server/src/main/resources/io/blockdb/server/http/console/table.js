@@ -85,9 +85,7 @@ function totalsCard(table, { group, sum }, { groups, more, check }) {
         ? grid(
             "Table of the totals",
             names.map((name, i) => html`<th scope="col" class=${isName(i) ? "" : "number"}>${stored(name)}</th>`),
-            cells.map(
-              (row) => html`<tr>${row.map(cell)}</tr>`,
-            ),
+            cells.map((row) => html`<tr>${row.map(cell)}</tr>`),
           )
         : html`<dl class="figures">
             <div><dt>${stored(names[1])}</dt><dd>${grouped(total) || "none"}</dd></div>

@@ -74,20 +74,27 @@ export class Chart {
     const width = 100 / bars.length;
     const drawn = bars.map(({ start, count }, i) => {
       const height = count === 0 ? 1.5 : Math.max(4, (100 * count) / most);
-      return svg`<rect class=${count === 0 ? "none" : ""} x="${(i + 0.12) * width}%" y="${100 - height}%" width="${0.76 * width}%" height="${height}%" rx="2">
+      const [x, y] = [(i + 0.12) * width, 100 - height];
+      return svg`<rect class=${count === 0 ? "none" : ""} x="${x}%" y="${y}%" width="${0.76 * width}%" height="${height}%" rx="2">
         <title>${span.label(start)}: ${counted(count, "entry", "entries")}</title></rect>`;
     });
     return html`<section class="card" aria-labelledby="activity">
       <div class="title">
         <div><h2 id="activity">Activity</h2><p class="soft">${bars.length > 0 ? total : "Counting…"}</p></div>
         <nav class="switch" aria-label="Period of the chart">
-          ${SPANS.map(({ name, words }) => html`<a href=${address("", { span: name })} aria-current=${name === span.name && bars.length > 0 ? "true" : nothing}>${words}</a>`)}
+          ${SPANS.map(({ name, words }) => {
+            const current = name === span.name && bars.length > 0 ? "true" : nothing;
+            return html`<a href=${address("", { span: name })} aria-current=${current}>${words}</a>`;
+          })}
         </nav>
       </div>
       <div class="chart">
         <span class="most" aria-hidden="true">${digits(most)}</span>
         <svg role="img" aria-label="${total}, at most ${digits(most)} in one bar">${drawn}</svg>
-        <p class="axis" aria-hidden="true">${[bars[0], bars[bars.length / 2]].map((bar) => html`<span>${bar && span.label(bar.start)}</span>`)}<span>now</span></p>
+        <p class="axis" aria-hidden="true">
+          ${[bars[0], bars[bars.length / 2]].map((bar) => html`<span>${bar && span.label(bar.start)}</span>`)}
+          <span>now</span>
+        </p>
       </div>
     </section>`;
   }

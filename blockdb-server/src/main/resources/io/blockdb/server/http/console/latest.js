@@ -5,7 +5,7 @@ import { html, nothing } from "./lit/lit-html.js";
 import { recordAddress } from "./page.js";
 import { stored, time } from "./parts.js";
 import { checkRevision } from "./proofs.js";
-import { authorOf, naming, revisionOf } from "./revisions.js";
+import { byAuthor, naming, revisionOf } from "./revisions.js";
 import { explained } from "./text.js";
 
 /** @typedef {import("./revisions.js").Revision} Revision */
@@ -126,7 +126,7 @@ export class Latest {
         <div>
           <a href=${recordAddress(revision)}>${stored(revision.key, 80)}</a>
           <p class="soft">
-            ${revision.deleted ? "Deleted from" : "Written to"} ${stored(revision.table)}${revision.author ? html` by ${authorOf(revision)}` : nothing}
+            ${revision.deleted ? "Deleted from" : "Written to"} ${stored(revision.table)} ${byAuthor(revision)}
             · ${time(revision.timestamp ?? 0)}
           </p>
         </div>
@@ -138,7 +138,8 @@ export class Latest {
         <button type="button" class="plain" @click=${toggle}>${stopped ? "Resume" : "Pause"}</button>
       </div>
       ${this.#problem ? html`<p class="soft">The list has stopped. ${this.#problem}</p>` : nothing}
-      ${this.#shown?.length === 0 ? html`<p class="empty">Nothing that you may see was written lately.</p>` : html`<ul class="latest">${rows}</ul>`}
+      ${this.#shown?.length === 0 ? html`<p class="empty">Nothing that you may see was written lately.</p>` : nothing}
+      <ul class="latest">${rows}</ul>
     </section>`;
   }
 }

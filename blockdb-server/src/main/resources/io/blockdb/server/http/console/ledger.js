@@ -3,7 +3,7 @@
 import { html, nothing } from "./lit/lit-html.js";
 import { serversWord } from "./marks.js";
 import { address, recordAddress } from "./page.js";
-import { facts, grid, heading, stored, submitted, time } from "./parts.js";
+import { facts, grid, heading, numberColumn, PROOF_COLUMN, stored, submitted, time } from "./parts.js";
 import { checkList, checkRevision, notComplete } from "./proofs.js";
 import { authorOf, naming, revisionOf } from "./revisions.js";
 import { counted, digits } from "./text.js";
@@ -58,13 +58,15 @@ async function blocksView(page, asked) {
     </tr>`,
   );
   return () => html`${heading("Ledger", {
-    below: html`<span>${counted(height + 1, "block")} with ${counted(entries, "entry", "entries")}, in the ledger <code>${ledger}</code></span>`,
+    below: html`<span>
+      ${counted(height + 1, "block")} with ${counted(entries, "entry", "entries")}, in the ledger <code>${ledger}</code>
+    </span>`,
     actions: shards.length > 1 ? html`<nav class="switch" aria-label="Shards">${shards}</nav>` : undefined,
   })}
     ${lookUp(tables)}
     <section class="card" aria-labelledby="blocks">
       <div class="title"><h2 id="blocks">Blocks, newest first</h2>${check.mark()}</div>
-      ${grid("Table of the blocks", ["Block", "Written", html`<th scope="col" class="number">Entries</th>`, "Hash"], rows)}
+      ${grid("Table of the blocks", ["Block", "Written", numberColumn("Entries"), "Hash"], rows)}
       ${
         last < height || from > 0
           ? html`<p class="row">
@@ -114,7 +116,7 @@ async function blockView(page, asked, height) {
     <td>${authorOf(revision)}</td>
     <td class="number">${digits(revision.sequence)}</td>
   </tr>`;
-  const proof = html`<th scope="col" class="tight"><span class="unseen">Proof</span></th>`;
+
   return () => html`${heading(`Block ${digits(height)}`, {
     above: [["Ledger", address("ledger", { ledger })]],
     actions:
@@ -132,7 +134,7 @@ async function blockView(page, asked, height) {
     </div>
     <section class="card" aria-labelledby="entries">
       <div class="title"><h2 id="entries">${counted(block.entries.length, "entry", "entries")}</h2>${check.mark()}</div>
-      ${grid("Table of the entries", [proof, "Key", "Table", "Change", "By", html`<th scope="col" class="number">Entry</th>`], shown.map(row))}
+      ${grid("Table of the entries", [PROOF_COLUMN, "Key", "Table", "Change", "By", numberColumn("Entry")], shown.map(row))}
       ${shown.length < block.entries.length ? html`<p><button type="button" @click=${showMore}>Show more</button></p>` : nothing}
     </section>`;
 }

@@ -16,7 +16,9 @@ import { digits } from "./text.js";
  * @typedef {import("./revisions.js").Revision} Revision
  * @typedef {import("./revisions.js").Table} Table
  * @typedef {{field: string, missing: number | string, unreadable: number | string}} ServedGap
- * @typedef {{entries: import("./revisions.js").Listed[], cursor: string | null, height: number, cut?: string, gaps?: ServedGap[]}} Answer
+ * @typedef {{entries: import("./revisions.js").Listed[], cursor: string | null, height: number, cut?: string,
+ *   gaps?: ServedGap[]}} Answer
+ * @typedef {{count: string, values: Record<string, string | boolean | null>}} ServedGroup
  * @typedef {object} Portion some records of a list
  * @property {Revision[]} records
  * @property {boolean} more
@@ -238,7 +240,7 @@ async function reckoned(page, table, query) {
 async function servedTotals(page, table, { filters, sum, group, at }) {
   const summed = sum ? sum + ":number" : undefined;
   const asked = { where: whereOf(filters), sum: summed, group_by: group || undefined, at: at || undefined };
-  /** @type {{groups: {count: string, values: Record<string, string | boolean | null>}[], cursor: string | null, gaps: ServedGap[]}} */
+  /** @type {{groups: ServedGroup[], cursor: string | null, gaps: ServedGap[]}} */
   const answer = await page.db.request("find", {
     query: { table: table.name, limit: LOADED_AT_ONCE, ...asked },
     number: String,

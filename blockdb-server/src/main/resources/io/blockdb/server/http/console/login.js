@@ -27,7 +27,9 @@ export function loginView(redraw, done) {
   return () => html`<form class="card login" @submit=${submit}>
     <h1 tabindex="-1">Log in</h1>
     <p class="soft">The administrator of this database gives you a name and a password.</p>
-    <label>Name <input name="username" autocomplete="username" autocapitalize="none" spellcheck="false" required autofocus /></label>
+    <label>
+      Name <input name="username" autocomplete="username" autocapitalize="none" spellcheck="false" required autofocus />
+    </label>
     <label>Password <input name="password" type="password" autocomplete="current-password" required /></label>
     ${refusal ? notice("bad", refusal) : nothing}
     <button class="send" aria-disabled=${waiting}>${waiting ? html`<span class="spinner"></span>` : nothing}Log in</button>

@@ -92,6 +92,7 @@ function draw() {
     shown.failure = "";
     draw();
   };
+  const dismissing = html`<button type="button" @click=${dismiss}>Close</button>`;
   render(
     html`<button type="button" class="skip" @click=${() => focus("h1")}>Skip to the content</button>
       <header class="bar">
@@ -103,7 +104,7 @@ function draw() {
       </header>
       <main class="within" aria-busy=${shown.loading} data-address=${shown.hash}>
         ${keyed(shown.identity, shown.view())}
-        ${failure ? html`<div class="toast">${notice("bad", failure)}<button type="button" @click=${dismiss}>Close</button></div>` : nothing}
+        ${failure ? html`<div class="toast">${notice("bad", failure)}${dismissing}</div>` : nothing}
       </main>
       <footer class="within">
         <a href="check">Check a file</a><a href="docs">HTTP interface</a><span>All times are in UTC.</span>

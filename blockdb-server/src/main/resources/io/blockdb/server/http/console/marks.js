@@ -4,7 +4,7 @@ import { UnprovedError } from "./client/index.js";
 import { saveEvidence } from "./evidence.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
-import { action, download, icon, notice } from "./parts.js";
+import { action, icon, notice, saveButton } from "./parts.js";
 import { explained } from "./text.js";
 
 /**
@@ -78,7 +78,8 @@ export class Check {
   /** The mark with its words. */
   mark() {
     const [tone, sign] = LOOKS[this.verdict.state];
-    return html`<button type="button" class="mark ${tone}" data-state=${this.verdict.state} aria-haspopup="dialog" @click=${() => this.#explain()}>
+    return html`<button type="button" class="mark ${tone}" data-state=${this.verdict.state} aria-haspopup="dialog"
+      @click=${() => this.#explain()}>
       <span class="disc">${icon(sign)}</span>${this.#label()}
     </button>`;
   }
@@ -87,7 +88,9 @@ export class Check {
   sign() {
     const [tone, sign] = LOOKS[this.verdict.state];
     return html`<button type="button" class="mark alone ${tone}" data-state=${this.verdict.state} aria-haspopup="dialog"
-      aria-label=${this.#label()} title=${this.#label()} @click=${() => this.#explain()}><span class="disc">${icon(sign)}</span></button>`;
+      aria-label=${this.#label()} title=${this.#label()} @click=${() => this.#explain()}>
+      <span class="disc">${icon(sign)}</span>
+    </button>`;
   }
 
   #label() {
@@ -118,8 +121,8 @@ export class Check {
         ${
           proof && trust
             ? html`<p class="row">
-                <button type="button" @click=${() => download(proof.name, [proof.text])}>${icon("save")}Save the receipt</button>
-                <button type="button" @click=${() => download("blockdb.vkey", [trust.keys])}>${icon("save")}Save the key</button>
+                ${saveButton("Save the receipt", proof.name, () => [proof.text])}
+                ${saveButton("Save the key", "blockdb.vkey", () => [trust.keys])}
               </p>`
             : nothing
         }`,

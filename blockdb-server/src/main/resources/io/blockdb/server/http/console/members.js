@@ -1,7 +1,7 @@
 // The members and shards of a cluster, and what is wrong with them.
 
 import { html, nothing } from "./lit/lit-html.js";
-import { grid, notice, stored } from "./parts.js";
+import { grid, notice, numberColumn, stored } from "./parts.js";
 import { healthReport } from "./server.js";
 import { counted, digits, sentence, visible } from "./text.js";
 
@@ -9,7 +9,8 @@ import { counted, digits, sentence, visible } from "./text.js";
  * @typedef {{id: string, state: string, problem?: string | null}} Replica
  * @typedef {{id: string, address: string, state: string, lag_blocks?: number | null}} Member
  * @typedef {{nodes: Member[], shards?: {shard: number, leader: string | null, height: number, replicas: Replica[]}[]}} Status
- * @typedef {{status: string, cause?: string, losses_survived?: number, problems?: {shard?: number | null, member?: string | null, reason: string}[]}} Health
+ * @typedef {{shard?: number | null, member?: string | null, reason: string}} Problem
+ * @typedef {{status: string, cause?: string, losses_survived?: number, problems?: Problem[]}} Health
  */
 
 /** @type {Record<string, string>} */
@@ -23,6 +24,10 @@ const STATES = {
 
 /** @param {Replica} replica */
 const serves = ({ state, problem }) => (state === "Leader" || state === "Follower") && !problem;
+
+/** @param {Member} member */
+const stateOf = ({ state, lag_blocks: lag }) =>
+  (STATES[state] ?? state) + (lag ? `, ${counted(lag, "block")} behind` : "");
 
 /** @type {(good: boolean, text: string) => unknown} */
 const light = (good, text) => html`<span class="light ${good ? "good" : "warn"}">${text}</span>`;
@@ -52,10 +57,11 @@ export async function membersView({ db, signal }) {
     spare > 0
       ? `It keeps working if ${counted(spare, "member fails", "members fail")}.`
       : "It stops if one more member fails.";
+  const stopped = health.status === "unhealthy";
   const members = nodes.map(
     (node) => html`<tr>
       <th scope="row">${stored(node.id)}</th>
-      <td>${light(serves(node), (STATES[node.state] ?? node.state) + (node.lag_blocks ? `, ${counted(node.lag_blocks, "block")} behind` : ""))}</td>
+      <td>${light(serves(node), stateOf(node))}</td>
       <td class="soft">${stored(node.address)}</td>
     </tr>`,
   );
@@ -72,11 +78,12 @@ export async function membersView({ db, signal }) {
       <h2 id="cluster">Cluster</h2>
       <p class="soft">
         ${counted(nodes.length, "member")}${shards.length > 1 ? `, ${counted(shards.length, "shard")}` : ""}.
-        ${health.status === "healthy" ? "Nothing is wrong." : ""} ${health.status === "unhealthy" ? "Some or all records cannot be read or written now." : margin}
+        ${health.status === "healthy" ? "Nothing is wrong." : ""}
+        ${stopped ? "Some or all records cannot be read or written now." : margin}
       </p>
     </div>
-    ${(wrong.length === 0 && cause ? [visible(sentence(cause))] : wrong).map((text) => notice(health.status === "unhealthy" ? "bad" : "warn", text))}
+    ${(wrong.length === 0 && cause ? [visible(sentence(cause))] : wrong).map((text) => notice(stopped ? "bad" : "warn", text))}
     ${grid("Table of the members", ["Member", "State", "Address"], members)}
-    ${shards.length > 1 ? grid("Table of the shards", ["Shard", "Leader", "Copies", html`<th scope="col" class="number">Blocks</th>`], parts) : nothing}
+    ${shards.length > 1 ? grid("Table of the shards", ["Shard", "Leader", "Copies", numberColumn("Blocks")], parts) : nothing}
   </section>`;
 }

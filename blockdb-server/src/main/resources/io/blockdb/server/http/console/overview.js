@@ -13,7 +13,8 @@ import { counted, explained, sentence, visible } from "./text.js";
 /**
  * @typedef {import("./page.js").Page} Page
  * @typedef {{anchor: string, shard: number, state: string, accepted_at: number, problem: string}} Anchor
- * @typedef {{status: string, cause?: string, integrity_verified: boolean, integrity: string, warnings: string[], anchors?: Anchor[],
+ * @typedef {{status: string, cause?: string, integrity_verified: boolean, integrity: string, warnings: string[],
+ *   anchors?: Anchor[],
  *   clock: {time: number}}} Health
  * @typedef {{blockchain_valid: boolean, failures?: {reason: string, height: number}[]}} Report
  */
@@ -151,7 +152,9 @@ export async function open(page) {
       : user.writes()
         ? ["import", "Import a file"]
         : undefined;
-    return html`${heading("Overview", { actions: onward && html`<a class="button send" href=${address(onward[0])}>${onward[1]}</a>` })}
+    const actions = onward && html`<a class="button send" href=${address(onward[0])}>${onward[1]}</a>`;
+    const verifying = user.audits ? action(page, "Verify now", verify) : "An auditor can start a verification.";
+    return html`${heading("Overview", { actions })}
       <section class="card state" aria-labelledby="state">
         <div class="verdict ${tone}" role="status">
           <span class="disc">${icon(sign)}</span>
@@ -159,7 +162,7 @@ export async function open(page) {
         </div>
         <div class="tiles">
           ${tile("Signed", signed.verdict.problem ? "Unknown" : blocks, signed.mark())}
-          ${tile("Last verified", Number.isNaN(verified) ? "Not since the start" : time(verified), user.audits ? action(page, "Verify now", verify) : "An auditor can start a verification.")}
+          ${tile("Last verified", Number.isNaN(verified) ? "Not since the start" : time(verified), verifying)}
           ${anchoredTile(health.anchors ?? [])}
         </div>
       </section>

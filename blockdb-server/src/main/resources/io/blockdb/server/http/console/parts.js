@@ -52,9 +52,10 @@ export const time = (micros, form = timeOf) =>
  *   pages that lead here
  */
 export function heading(title, { above = [], below, actions } = {}) {
+  const trail = above.map(([name, to]) => html`<a href=${to}>${stored(name)}</a>`);
   return html`<div class="heading">
     <div>
-      ${above.length > 0 ? html`<nav class="trail" aria-label="Path">${above.map(([name, to]) => html`<a href=${to}>${stored(name)}</a>`)}</nav>` : nothing}
+      ${above.length > 0 ? html`<nav class="trail" aria-label="Path">${trail}</nav>` : nothing}
       <h1 tabindex="-1">${title}</h1>
       ${below ? html`<div class="below">${below}</div>` : nothing}
     </div>
@@ -85,6 +86,11 @@ export function facts(rows) {
   const given = rows.filter(([, content]) => content !== undefined);
   return html`<dl class="facts">${given.map(([name, content]) => html`<div><dt>${name}</dt><dd>${content}</dd></div>`)}</dl>`;
 }
+
+/** @param {string} name */
+export const numberColumn = (name) => html`<th scope="col" class="number">${name}</th>`;
+
+export const PROOF_COLUMN = html`<th scope="col" class="tight"><span class="unseen">Proof</span></th>`;
 
 /**
  * A table that scrolls sideways where it does not fit, also by keyboard.
@@ -140,3 +146,11 @@ export function download(name, pieces) {
   Object.assign(document.createElement("a"), { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
+
+/**
+ * @param {string} label
+ * @param {string} name of the file
+ * @param {() => (string | Uint8Array)[]} pieces
+ */
+export const saveButton = (label, name, pieces) =>
+  html`<button type="button" @click=${() => download(name, pieces())}>${icon("save")}${label}</button>`;

@@ -3,7 +3,7 @@
 import { savedText } from "./client/verifier/saved.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { fingerprintList } from "./marks.js";
-import { action, download, facts, heading, icon, notice, submitted } from "./parts.js";
+import { action, facts, heading, notice, saveButton, submitted } from "./parts.js";
 import { counted, explained } from "./text.js";
 import { contradiction, fingerprintsOf, pin, pinnedCheckpoints, pinnedKeys, servedKeys, unpin } from "./trust.js";
 
@@ -40,17 +40,25 @@ async function unpinnedView(page) {
   const pinGiven = submitted((field) =>
     page.act("Pin", () => pin(field("key"), field("checkpoint")).then(page.reload)),
   );
-  return () => html`${notice("warn", "Nothing is pinned. This browser checks proofs with the key that the server gives, so it would not notice a server that has replaced both its history and its key.")}
+  const warning = html`Nothing is pinned. This browser checks proofs with the key that the server gives, so it would not
+    notice a server that has replaced both its history and its key.`;
+  return () => html`${notice("warn", warning)}
     <div class="halves">
       <form class="card" aria-labelledby="given" @submit=${pinGiven}>
         <h2 id="given">Pin the owner’s key</h2>
-        <p class="soft">This is the safer way. Get the key from the owner of the database, and not through this server. A checkpoint from an earlier visit also shows whether the history was changed since then.</p>
+        <p class="soft">
+          This is the safer way. Get the key from the owner of the database, and not through this server. A checkpoint from
+          an earlier visit also shows whether the history was changed since then.
+        </p>
         ${pasted(page, "key", "Key", true)} ${pasted(page, "checkpoint", "Checkpoint, if you have one", false)}
         <p><button class="send">Pin</button></p>
       </form>
       <section class="card" aria-labelledby="served">
         <h2 id="served">Pin what the server shows today</h2>
-        <p class="soft">From now on you notice if it rewrites its history. Compare the fingerprint with the owner’s, for example by telephone.</p>
+        <p class="soft">
+          From now on you notice if it rewrites its history. Compare this fingerprint of its key with the owner’s, for
+          example by telephone.
+        </p>
         ${fingerprintList(fingerprints)}
         <p>${action(page, "Pin the server’s key", () => pin(keys, "").then(page.reload))}</p>
       </section>
@@ -73,10 +81,18 @@ async function pinnedView(page, keys) {
   const confirm = () =>
     page.dialog(
       "Remove the pin?",
-      html`<p>This browser then forgets the key and the checkpoint, and accepts any history again. Save the checkpoint first if you may need it as evidence.</p>
+      html`<p>
+          This browser then forgets the key and the checkpoint, and accepts any history again. Save the checkpoint first if
+          you may need it as evidence.
+        </p>
         <p><button type="button" class="send" @click=${remove}>Yes, remove it</button></p>`,
     );
-  return () => html`${refused ? notice("bad", html`The server contradicts what you have pinned. ${explained(refused)}`) : notice("info", "The key is pinned. The console refuses this server if its history does not continue the checkpoint, or if another key signs it.", "lock")}
+  const promise =
+    "The console refuses this server if its history does not continue the checkpoint, or if another key signs it.";
+  const state = refused
+    ? notice("bad", `The server contradicts what you have pinned. ${explained(refused)}`)
+    : notice("info", `The key is pinned. ${promise}`, "lock");
+  return () => html`${state}
     <section class="card" aria-labelledby="pinned">
       <h2 id="pinned">Pinned in this browser</h2>
       ${facts([
@@ -89,8 +105,8 @@ async function pinnedView(page, keys) {
         ],
       ])}
       <p class="row">
-        <button type="button" @click=${() => download("blockdb.vkey", [keys])}>${icon("save")}Save the key</button>
-        ${notes.length > 0 ? html`<button type="button" @click=${() => download("checkpoint.txt", [notes.join("\n")])}>${icon("save")}Save the checkpoint</button>` : nothing}
+        ${saveButton("Save the key", "blockdb.vkey", () => [keys])}
+        ${notes.length > 0 ? saveButton("Save the checkpoint", "checkpoint.txt", () => [notes.join("\n")]) : nothing}
         <button type="button" @click=${confirm}>Remove the pin</button>
       </p>
     </section>`;

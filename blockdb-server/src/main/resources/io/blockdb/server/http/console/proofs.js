@@ -3,7 +3,7 @@
 import { compare } from "./client/codec.js";
 import { equal } from "./client/verifier/bytes.js";
 import { Check, Mismatch, worstOf } from "./marks.js";
-import { counted, digits, shortened, textOrHex } from "./text.js";
+import { digits, shortened, textOrHex } from "./text.js";
 
 /**
  * @typedef {import("./client/index.js").Entry} Entry
@@ -113,8 +113,9 @@ export function checkRevision(page, shown) {
     if (shown.authorName !== undefined && shown.authorName !== (await nameOf(page, trust, shown.author))) {
       throw new Mismatch("the server shows another name of the author than it can prove");
     }
+    const what = shown.deleted ? "This deletion" : "This write";
     const checked = [
-      `${shown.deleted ? "This deletion" : "This write"} is entry ${digits(sequence)} of the signed ledger, in block ${digits(Number(proved.height))}.`,
+      `${what} is entry ${digits(sequence)} of the signed ledger, in block ${digits(Number(proved.height))}.`,
       `The ledger has the same key, ${shown.value ? "value, " : ""}author and time as this page.`,
     ];
     const open = ["Whether it is the newest change of its record.", "Whether the server’s clock was right."];
@@ -139,7 +140,7 @@ export function checkRevision(page, shown) {
  * Where a list differs from a proved one; undefined if nowhere. It reads no further than the first difference.
  *
  * @param {Revision[]} shown
- * @param {AsyncIterable<Entry>} proved
+ * @param {AsyncIterable<Entry> | Entry[]} proved
  * @returns {Promise<{problem: string, longer: boolean} | undefined>} `longer`: the proved list only goes on
  */
 async function listDifference(shown, proved) {
@@ -177,18 +178,34 @@ const notProvable = (what) => ({
  * @param {Page} page
  * @param {import("./revisions.js").Table} table
  * @param {Revision[]} records in the order of their keys
- * @param {{from?: Uint8Array, to?: Uint8Array, at: number | string, past: boolean}} range `at` is the state that the server has listed
+ * @param {{from?: Uint8Array, to?: Uint8Array, at: number | string, past: boolean}} range `at` is the state that the
+ *   server has listed
  */
 export function checkRange(page, table, records, { from, to, at, past }) {
   return new Check(page, async ({ states }) => {
     if (!table.proved) {
       return notProvable("a record");
     }
-    const compared = (/** @type {number | string | undefined} */ state) =>
-      listDifference(
+    const compared = async (/** @type {number | string | undefined} */ state) => {
+      const proved = [];
+      for await (const entry of states.scan({
+        table: table.name,
+        from,
+        to,
+        at: state,
+        pageSize: 1000,
+        signal: page.signal,
+      })) {
+        if (proved.push(entry) > records.length) {
+          break;
+        }
+      }
+      // A proof has keys that share 200 bytes in any order.
+      return listDifference(
         records,
-        states.scan({ table: table.name, from, to, at: state, pageSize: 1000, signal: page.signal }),
+        proved.sort((one, other) => compare(one.key, other.key)),
       );
+    };
     // The server could pass an old state off as the present. So the listed state only explains a difference.
     if (!past && !(await compared(undefined))) {
       return {
@@ -198,6 +215,12 @@ export function checkRange(page, table, records, { from, to, at, past }) {
       };
     }
     const wrong = await compared(at);
+    if (records.some(({ expiresAt = Infinity }) => expiresAt <= Date.now() * 1000)) {
+      return {
+        ...OUTDATED,
+        problem: "A record on this page has expired, by this computer’s clock. Load the page again.",
+      };
+    }
     if (wrong) {
       throw new Mismatch(wrong.problem);
     }
@@ -255,7 +278,8 @@ export function checkList(page, rows, wholeness) {
     if (worst.problem) {
       return worst;
     }
-    const signed = `The signed ledger has ${each.length === 1 ? "the entry" : `each of the ${counted(each.length, "entry", "entries")}`} on this page.`;
+    const entries = each.length === 1 ? "the entry" : `each of the ${digits(each.length)} entries`;
+    const signed = `The signed ledger has ${entries} on this page.`;
     return {
       state: worst.state,
       label: worst === list ? list.label : "Proved, except for an erasure",

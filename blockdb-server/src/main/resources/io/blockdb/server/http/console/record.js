@@ -7,7 +7,7 @@ import { html, nothing } from "./lit/lit-html.js";
 import { evidenceButton } from "./marks.js";
 import { address, keyIn } from "./page.js";
 import { action, download, heading, icon, notice, stored, time } from "./parts.js";
-import { authorOf, holdsOf, tableNamed } from "./revisions.js";
+import { byAuthor, holdsOf, tableNamed } from "./revisions.js";
 import { counted, dayOf, digits, textOf } from "./text.js";
 import { differencesView, fieldsView } from "./values.js";
 
@@ -15,14 +15,15 @@ import { differencesView, fieldsView } from "./values.js";
  * @typedef {import("./history.js").Change} Change
  * @typedef {import("./page.js").Page} Page
  * @typedef {import("./revisions.js").Revision} Revision
- * @typedef {{at: number, sign: import("./parts.js").Icon, title: unknown, check?: import("./marks.js").Check, body?: unknown}} Happening
+ * @typedef {{at: number, sign: import("./parts.js").Icon, title: unknown, check?: import("./marks.js").Check,
+ *   body?: unknown}} Happening
  */
 
 /** @type {(revision: Revision, micros: number) => boolean} */
 const hasExpired = ({ expiresAt }, micros) => expiresAt !== undefined && expiresAt <= micros;
 
 /** @type {(verb: string, revision: Revision) => unknown} */
-const doneBy = (verb, revision) => (revision.author ? html`${verb} by ${authorOf(revision)}` : verb);
+const doneBy = (verb, revision) => html`${verb} ${byAuthor(revision)}`;
 
 /**
  * @param {Page} page
@@ -36,10 +37,11 @@ function links({ user }, { revision: { sequence, ledger, height, value }, batch 
       ? `Written with ${counted(others, "other record")}`
       : undefined;
   const block = `Block ${digits(height ?? 0)}`;
+  const save = () => value && download(`value-${sequence}`, [value]);
   return html`<p class="links">
     ${together ? html`<a href=${address("transaction", { ledger, sequence })}>${together}</a>` : nothing}
     ${user.audits ? html`<a href=${address("ledger", { block: height, ledger })}>${block}</a>` : html`<span>${block}</span>`}
-    ${value ? html`<button type="button" class="link" @click=${() => download(`value-${sequence}`, [value])}>Save the value</button>` : nothing}
+    ${value ? html`<button type="button" class="link" @click=${save}>Save the value</button>` : nothing}
   </p>`;
 }
 
@@ -156,7 +158,8 @@ export async function open(page) {
     ${holding.map((hold) =>
       notice(
         "info",
-        html`<strong>Legal hold ${hold.name}</strong>, since ${dayOf(hold.timestamp)}: ${stored(hold.reason, 2000)}. Nobody can erase this record meanwhile.`,
+        html`<strong>Legal hold ${hold.name}</strong>, since ${dayOf(hold.timestamp)}: ${stored(hold.reason, 2000)}. Nobody
+          can erase this record meanwhile.`,
         "lock",
       ),
     )}

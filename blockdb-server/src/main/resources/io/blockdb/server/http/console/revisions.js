@@ -93,6 +93,9 @@ export function authorOf({ author, authorName }) {
     : html`<span class="soft">not recorded</span>`;
 }
 
+/** @param {Revision} revision */
+export const byAuthor = (revision) => (revision.author ? html`by ${authorOf(revision)}` : nothing);
+
 /**
  * The table with a name, as the server describes it. It does not list its own tables.
  *

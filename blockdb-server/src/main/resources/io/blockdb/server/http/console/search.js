@@ -30,7 +30,10 @@ function choice(label, options, chosen, choose) {
   const all = options.some(([value]) => value === chosen) ? options : [...options, [chosen, groupLabel(chosen)]];
   return html`<label>${label}
     <select aria-label=${label} @change=${changed}>
-      ${all.map(([value, text]) => html`<option value=${value} .selected=${value === chosen}>${visible(shortened(text, 60))}</option>`)}
+      ${all.map(
+        ([value, text]) =>
+          html`<option value=${value} .selected=${value === chosen}>${visible(shortened(text, 60))}</option>`,
+      )}
     </select>
   </label>`;
 }
@@ -121,7 +124,11 @@ export function searchView(page, query, columns, go) {
               filter.value,
               (value) => Object.assign(filter, { value }),
             )
-          : html`<label>Value <input type=${input} step="any" required placeholder=${input === "month" ? "2026-03" : ""} .value=${live(filter.value)} @input=${typing} /></label>`
+          : html`<label>
+              Value
+              <input type=${input} step="any" required placeholder=${input === "month" ? "2026-03" : ""}
+                .value=${live(filter.value)} @input=${typing} />
+            </label>`
       }
       <button class="send">Apply</button>
     </form>`;
@@ -135,10 +142,14 @@ export function searchView(page, query, columns, go) {
       begin(fields[0]);
     }
   };
+  const adding = () =>
+    html`<button type="button" aria-expanded=${Boolean(draft)} @click=${toggle}>${icon(draft ? "dash" : "plus")}Add a filter</button>`;
   const chips = query.filters.map((filter) => {
     const words = `${labelOf(filter.field)} ${TESTS.get(filter.test)?.words ?? "?"} ${filter.value}`;
     const remove = () => go({ filters: query.filters.filter((other) => other !== filter) });
-    return html`<button type="button" class="chip" aria-label="Remove the filter: ${visible(words)}" @click=${remove}>${stored(words, 80)}${icon("cross")}</button>`;
+    return html`<button type="button" class="chip" aria-label="Remove the filter: ${visible(words)}" @click=${remove}>
+      ${stored(words, 80)}${icon("cross")}
+    </button>`;
   });
   const sums = fields.filter(({ kind }) => kind === "number").map(({ field }) => [field, labelOf(field)]);
   const groups = fields
@@ -155,7 +166,7 @@ export function searchView(page, query, columns, go) {
         : html`<div class="refine">
             <div class="row">
               ${chips}
-              ${fields.length > 0 ? html`<button type="button" aria-expanded=${Boolean(draft)} @click=${toggle}>${icon(draft ? "dash" : "plus")}Add a filter</button>` : nothing}
+              ${fields.length > 0 ? adding() : nothing}
             </div>
             <div class="row">
               ${choice("Add up", [["", "nothing"], ...sums], query.sum, (sum) => go({ sum }))}

@@ -6,7 +6,19 @@ import { Listing, scanned } from "./listing.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { evidenceButton } from "./marks.js";
 import { address, recordAddress } from "./page.js";
-import { action, download, grid, heading, icon, notice, stored, submitted, time } from "./parts.js";
+import {
+  action,
+  download,
+  grid,
+  heading,
+  icon,
+  notice,
+  PROOF_COLUMN,
+  saveButton,
+  stored,
+  submitted,
+  time,
+} from "./parts.js";
 import { paramsOf, queryOf, split, typed } from "./query.js";
 import { authorOf, holdsOf, rulesOf, tableNamed } from "./revisions.js";
 import { groupLabel, searchView, typedIn } from "./search.js";
@@ -22,6 +34,9 @@ import { counted, dayOf, digits, explained, grouped, isoOf, textOrHex, timeOf } 
 
 const COLUMNS_SHOWN = 16;
 const COLUMNS_EXPORTED = 1000;
+
+const WITHOUT_VALUES =
+  "Your role shows who wrote which key. To see the values too, ask the administrator for the role reader.";
 
 /** How many records are read to find the fields of a table. */
 const SAMPLE = 25;
@@ -72,12 +87,12 @@ function totalsCard(table, { group, sum }, { groups, more, check }) {
     html`<td class=${isName(i) ? "" : "number"}>
       ${text === "" ? html`<span class="soft">none</span>` : stored(isName(i) ? text : grouped(text))}
     </td>`;
-  const save = () => download(table + "-totals.csv", csvOf([names, ...cells]));
+
   const [count, total] = cells[0] ?? ["0", ""];
   return html`<section class="card totals" aria-labelledby="totals">
     <div class="title">
       <div class="row"><h2 id="totals">Totals</h2>${check.mark()}</div>
-      ${group ? html`<button type="button" @click=${save}>${icon("save")}Download the totals</button>` : nothing}
+      ${group ? saveButton("Download the totals", table + "-totals.csv", () => csvOf([names, ...cells])) : nothing}
     </div>
     ${more ? notice("warn", `These are only the first ${counted(groups.length, "group")}. Narrow the search.`) : nothing}
     ${
@@ -107,15 +122,16 @@ function recordsGrid(page, query, listing, columns, go) {
   /** @type {(label: unknown, sort: string, sortable: boolean, kind?: string) => unknown} */
   const header = (label, sort, sortable, kind) => {
     const active = sortable && split(query.sort).field === split(sort).field;
+    const arrow = active ? icon(query.descending ? "down" : "up") : nothing;
     const sorted = () => go({ sort, descending: active && !query.descending });
     return html`<th scope="col" class=${kind ?? ""} aria-sort=${active ? (query.descending ? "descending" : "ascending") : nothing}>
-      ${sortable ? html`<button type="button" class="sort" @click=${sorted}>${label}${active ? icon(query.descending ? "down" : "up") : nothing}</button>` : label}
+      ${sortable ? html`<button type="button" class="sort" @click=${sorted}>${label}${arrow}</button>` : label}
     </th>`;
   };
   // The server finds records in an order of its own, unless a field is named.
   const byKey = page.user.reads(listing.rows[0].record.table) && (query.prefix !== "" || query.filters.length === 0);
   const head = [
-    html`<th scope="col" class="tight"><span class="unseen">Proof</span></th>`,
+    PROOF_COLUMN,
     header("Key", "", byKey),
     ...columns.map((column) =>
       header(stored(labelOf(column.field), 40), typed(column), column.field !== "", column.kind),
@@ -126,7 +142,10 @@ function recordsGrid(page, query, listing, columns, go) {
   const rows = listing.rows.map(
     ({ record, check }) => html`<tr>
       <td class="tight">${check.sign()}</td>
-      <th scope="row"><a href=${recordAddress(record)}>${stored(record.key, 60)}</a>${record.value === null ? html` <span class="tag">erased</span>` : nothing}</th>
+      <th scope="row">
+        <a href=${recordAddress(record)}>${stored(record.key, 60)}</a>
+        ${record.value === null ? html`<span class="tag">erased</span>` : nothing}
+      </th>
       ${columns.map((column) => html`<td class=${column.kind}>${stored(cellOf(record, column).replace(/[\n\t]/g, " "), 60)}</td>`)}
       ${readable ? html`<td class="soft">${time(record.timestamp ?? 0, dayOf)}</td>` : nothing}
       <td class="soft">${authorOf(record)}</td>
@@ -143,20 +162,41 @@ function recordsGrid(page, query, listing, columns, go) {
 function lookUp(table) {
   const submit = submitted((field) => location.assign(address("record", { table, key: field("key") })));
   return html`<form class="card" @submit=${submit}>
-    <p>You can check the newest change of a record whose key you know, or follow all changes in the <a href=${address("ledger")}>ledger</a>.</p>
-    <div class="fields"><label class="wide">Key <input name="key" required spellcheck="false" /></label><button class="send">Look up</button></div>
+    <p>
+      You can check the newest change of a record whose key you know, or follow all changes in the
+      <a href=${address("ledger")}>ledger</a>.
+    </p>
+    <div class="fields">
+      <label class="wide">Key <input name="key" required spellcheck="false" /></label>
+      <button class="send">Look up</button>
+    </div>
   </form>`;
 }
 
-/** @param {string} at */
-function pastNotice(at) {
-  const micros = Date.parse(at) * 1000;
+/** @param {[string, number]} gap */
+function gapNotice([field, count]) {
+  return notice(
+    "warn",
+    html`At least ${counted(count, "record has", "records have")} no usable value in the field “${stored(labelOf(field))}”.
+      A filter, an order or a sum of this field leaves such records out.`,
+  );
+}
+
+/**
+ * @param {string} table
+ * @param {Query} query
+ */
+function pastNotice(table, query) {
+  const { at } = query;
+  const micros = at.includes("-") ? Date.parse(at) * 1000 : Number.NaN;
   const when = Number.isNaN(micros)
     ? `after block ${at}`
     : at.length > 10
       ? `on ${timeOf(micros)}`
       : `at the end of ${dayOf(micros)}`;
-  return `This is the table as it was ${when}, without records that have expired since.`;
+  const text = html`This is the table as it was ${when}, without records that have expired since.
+    <a href=${address("table", paramsOf(table, { ...query, at: "" }))}>Show the present</a>`;
+  return notice("info", text, "clock");
 }
 
 /** @type {import("./page.js").Open} */
@@ -167,7 +207,7 @@ export async function open(page) {
   const readable = page.user.reads(name);
   const top = (/** @type {unknown} */ actions) =>
     html`${heading(stored(name), { above: [["Tables", address("tables")]], below: rulesOf(table, holds), actions })}
-      ${readable ? nothing : notice("info", "Your role shows who wrote which key and when. To see the values too, ask the administrator for the role reader.")}`;
+      ${readable ? nothing : notice("info", WITHOUT_VALUES)}`;
   if (!readable && !table.proved) {
     return () => html`${top(undefined)}${lookUp(name)}`;
   }
@@ -200,19 +240,27 @@ export async function open(page) {
       : count
         ? `${digits(rows.length)} of ${counted(count, "record")}`
         : `The first ${counted(rows.length, "record")}`;
-    return html`${[...shown.gaps].map(([field, gaps]) => notice("warn", html`At least ${counted(gaps, "record has", "records have")} no usable value in the field “${stored(labelOf(field))}”. A filter, an order or a sum of this field leaves such records out.`))}
+    const hint = query.prefix || query.filters.length > 0 ? "Upper and lower case must match." : "";
+    const hidden = counted(columns.length - COLUMNS_SHOWN, "more field");
+    const mark = rows.length > 0 || shown.check?.verdict.state !== "partly" ? shown.check?.mark() : nothing;
+    const save = async () => saveRecords(name, await shown.all());
+    return html`${[...shown.gaps].map(gapNotice)}
       ${shown.totals ? totalsCard(name, query, shown.totals) : nothing}
       <section class="card records" aria-labelledby="count">
         <div class="title">
-          <div class="row"><h2 id="count" aria-live="polite">${title}</h2>${rows.length > 0 || shown.check?.verdict.state !== "partly" ? shown.check?.mark() : nothing}</div>
-          ${rows.length > 0 ? action(page, "Download CSV", async () => saveRecords(name, await shown.all()), { sign: "save" }) : nothing}
+          <div class="row"><h2 id="count" aria-live="polite">${title}</h2>${mark}</div>
+          ${rows.length > 0 ? action(page, "Download CSV", save, { sign: "save" }) : nothing}
         </div>
-        ${rows.length > 0 ? recordsGrid(page, query, shown, columns.slice(0, COLUMNS_SHOWN), go) : html`<p class="empty">Nothing was found.${query.prefix || query.filters.length > 0 ? " Upper and lower case must match." : ""}</p>`}
-        ${columns.length > COLUMNS_SHOWN ? html`<p class="soft">The page of a record and the CSV file have ${counted(columns.length - COLUMNS_SHOWN, "more field")}.</p>` : nothing}
+        ${
+          rows.length > 0
+            ? recordsGrid(page, query, shown, columns.slice(0, COLUMNS_SHOWN), go)
+            : html`<p class="empty">Nothing was found. ${hint}</p>`
+        }
+        ${columns.length > COLUMNS_SHOWN ? html`<p class="soft">A record’s page and the CSV file have ${hidden}.</p>` : nothing}
         ${more ? html`<p>${action(page, "Show more", () => shown.showMore())}</p>` : nothing}
       </section>`;
   };
   return () => html`${top(evidenceButton(page, { table: name, prefix: query.prefix || undefined }))} ${search()}
-    ${query.at && listing ? notice("info", html`${pastNotice(query.at)} <a href=${address("table", paramsOf(name, { ...query, at: "" }))}>Show the present</a>`, "clock") : nothing}
+    ${query.at && listing ? pastNotice(name, query) : nothing}
     ${listing ? records(listing) : notice("bad", failure)}`;
 }

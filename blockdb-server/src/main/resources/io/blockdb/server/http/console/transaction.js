@@ -5,9 +5,9 @@ import { equal } from "./client/verifier/bytes.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { Check, Mismatch } from "./marks.js";
 import { address, recordAddress } from "./page.js";
-import { action, download, heading, icon, notice, stored, time } from "./parts.js";
+import { action, heading, icon, notice, saveButton, stored, time } from "./parts.js";
 import { checkList, checkRevision, inTurn, notComplete } from "./proofs.js";
-import { authorOf, naming, revisionOf } from "./revisions.js";
+import { byAuthor, naming, revisionOf } from "./revisions.js";
 import { unless } from "./server.js";
 import { counted } from "./text.js";
 import { fieldsView } from "./values.js";
@@ -134,16 +134,14 @@ export async function open(page) {
 
   const opening = writes[0]?.revision;
   const below =
-    opening &&
-    html`<span>${counted(count, "write")}${opening.author ? html` by ${authorOf(opening)}` : nothing}, ${time(opening.timestamp ?? 0)}</span>`;
+    opening && html`<span>${counted(count, "write")} ${byAuthor(opening)} on ${time(opening.timestamp ?? 0)}</span>`;
+  const partial = first.withheld || (id !== null && !parts);
   return () => html`${heading(id === null ? "Written together" : "Transaction", {
     above: [["Tables", address("tables")]],
     below,
-    actions:
-      saved &&
-      html`<button type="button" @click=${() => download("transaction.json", [String(saved)])}>${icon("save")}Save its proof</button>`,
+    actions: saved && saveButton("Save its proof", "transaction.json", () => [String(saved)]),
   })}
-    ${first.withheld || (id !== null && !parts) ? notice("info", "There may be more writes, which your role does not include. An auditor sees all of them.") : nothing}
+    ${partial ? notice("info", "There may be more writes, which your role does not include. An auditor sees all.") : nothing}
     <section class="card" aria-labelledby="writes">
       <div class="title"><h2 id="writes">Writes</h2>${check.mark()}</div>
       <ol class="timeline">
@@ -153,9 +151,12 @@ export async function open(page) {
             <div class="happening">
               <div class="title">
                 <h3><a href=${recordAddress(revision)}>${stored(revision.key)}</a></h3>
-                <span class="row soft"><span>${revision.deleted ? "deleted from" : "written to"} ${stored(revision.table)}</span>${own.sign()}</span>
+                <span class="row soft">
+                  <span>${revision.deleted ? "deleted from" : "written to"} ${stored(revision.table)}</span>${own.sign()}
+                </span>
               </div>
-              ${revision.value ? fieldsView(revision.value) : revision.value === null && !revision.deleted ? html`<p class="soft">This value was erased.</p>` : nothing}
+              ${revision.value ? fieldsView(revision.value) : nothing}
+              ${revision.value === null && !revision.deleted ? html`<p class="soft">This value was erased.</p>` : nothing}
             </div>
           </li>`,
         )}

@@ -18,7 +18,9 @@ const rest = (count) =>
 export function fieldsView(value) {
   const leaves = leavesOf(value);
   const shown = leaves.slice(0, FIELDS_SHOWN);
-  return html`${facts(shown.map(({ place, text }) => [stored(labelOf(place)), text === "" ? html`<span class="soft">empty</span>` : stored(text, CHARACTERS_SHOWN)]))}${rest(leaves.length)}`;
+  const content = (/** @type {string} */ text) =>
+    text === "" ? html`<span class="soft">empty</span>` : stored(text, CHARACTERS_SHOWN);
+  return html`${facts(shown.map(({ place, text }) => [stored(labelOf(place)), content(text)]))}${rest(leaves.length)}`;
 }
 
 /**

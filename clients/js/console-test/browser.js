@@ -73,6 +73,20 @@ export async function visit(page, address) {
 }
 
 /**
+ * Fills in the login, which must have the focus.
+ *
+ * @param {Page} page
+ * @param {string} name
+ * @param {string} password
+ */
+export async function logIn({ keyboard }, name, password) {
+  await keyboard.insertText(name);
+  await keyboard.press("Tab");
+  await keyboard.insertText(password);
+  await keyboard.press("Enter");
+}
+
+/**
  * Uses a button or a link by keyboard.
  *
  * @param {Page} page

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { test } from "node:test";
-import { keysOf, marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
+import { keysOf, logIn, marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
 import { sharded, single } from "./servers.js";
 
 /**
@@ -23,7 +23,7 @@ for (const [name, starting] of Object.entries({ "a single server": single, shard
     const server = await starting;
     const page = await tab(t, server);
     await visit(page, "");
-    await page.keyboard.type("auditor\t" + server.password + "\n");
+    await logIn(page, "auditor", server.password);
     await page.getByText("Log out").waitFor();
     await press(page, "Verify now");
     assert.match(await textOf(page), /The history is intact/);

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import axe from "axe-core";
-import { keysOf, marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
+import { keysOf, logIn, marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
 import { sharded, single, tokenOfNew } from "./servers.js";
 
 /** @typedef {import("./browser.js").Page} Page */
@@ -17,7 +17,7 @@ test("one login counts on every page and in every tab", async (t) => {
   await page.goto("/docs");
   await page.getByRole("link", { name: "Log in", exact: true }).first().click();
   await settled(page);
-  await page.keyboard.type("maria\twrong password\n");
+  await logIn(page, "maria", "wrong password");
   await page.getByRole("alert").waitFor();
   await page.getByLabel("Password").fill(server.password);
   await page.keyboard.press("Enter");

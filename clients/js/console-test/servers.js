@@ -112,9 +112,9 @@ export const rewritten = serve("rewritten", ["--port", "0"]);
  * @param {{name: string, role?: string, table?: string}} body
  */
 export async function tokenOfNew({ admin }, body) {
-  /** @type {{principal: string}} */
+  /** @type {{principal: {id: string}}} */
   const { principal } = await admin.request("auth/principals", { body });
   /** @type {{token: string}} */
-  const { token } = await admin.request("auth/tokens", { body: { principal } });
+  const { token } = await admin.request("auth/tokens", { body: { principal: principal.id } });
   return token;
 }

@@ -35,8 +35,8 @@ class ActivityTest {
     /** A batch of keys, each in the table that its first letter names. */
     private static String batch(String... keys) {
         return Stream.of(keys)
-                .map(key ->
-                        "{\"type\":\"put\",\"table\":\"%s\",\"key\":\"%s\",\"value\":\"v\"}".formatted(key.charAt(0), key))
+                .map(key -> "{\"type\":\"put\",\"table\":\"%s\",\"key\":\"%s\",\"value\":\"v\"}"
+                        .formatted(key.charAt(0), key))
                 .collect(Collectors.joining(",", "{\"operations\":[", "]}"));
     }
 

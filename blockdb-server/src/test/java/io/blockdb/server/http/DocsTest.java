@@ -94,7 +94,8 @@ class DocsTest {
                 }
                 assertFalse(hasAttributes(text), path + ": style or handlers in a template");
             } else if (Set.of("/", "/docs", "/ledger").contains(path)) {
-                assertFalse(Pattern.compile("<script(?![^>]*\\ssrc=)").matcher(text).find(), path + ": a script");
+                assertFalse(
+                        Pattern.compile("<script(?![^>]*\\ssrc=)").matcher(text).find(), path + ": a script");
                 assertFalse(text.contains("<style") || hasAttributes(text), path + ": style or handlers within");
             }
         });

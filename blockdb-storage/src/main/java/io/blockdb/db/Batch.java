@@ -5,8 +5,8 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.BlockEntry;
-import io.blockdb.ledger.HashingAhead;
 import io.blockdb.ledger.StoredValue;
+import io.blockdb.ledger.WorkAhead;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import java.nio.charset.StandardCharsets;
@@ -250,9 +250,10 @@ public final class Batch {
             return this;
         }
         @Nullable BlockEntry[] entries = new BlockEntry[operations.size()];
-        try (HashingAhead ahead = HashingAhead.start(entries.length, blockBytes, this::makeEntry)) {
+        try (WorkAhead<BlockEntry> ahead = WorkAhead.start(entries.length, blockBytes, this::makeEntry)) {
             for (int i = 0; i < entries.length; i++) {
-                entries[i] = ahead == null ? makeEntry(i) : ahead.entry(i);
+                BlockEntry made = ahead == null ? null : ahead.made(i);
+                entries[i] = made == null ? makeEntry(i) : made;
             }
         }
         prepared = entries;

@@ -3,6 +3,7 @@ package io.blockdb.ledger;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Position;
 import io.blockdb.proof.BlockHeader;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -43,11 +44,13 @@ final class FrameEncoder {
     int encode(BlockHeader header, List<BlockEntry> entries) {
         reset(entries.size());
         int framed = 0;
+        long framedBytes = 0;
         int leaves = 0;
         for (BlockEntry entry : entries) {
             leaves += entry.leaf().length;
             if (entry.isFramed(inlineValueLimit)) {
                 framed++;
+                framedBytes += entry.valueLength();
             } else {
                 small.bytes(entry.value().value());
             }
@@ -63,7 +66,9 @@ final class FrameEncoder {
         int bodyEnd = frame.size();
         frame.zeros(SegmentFormat.padded(bodyEnd) - bodyEnd);
         int valueArea = frame.size();
-        putValueFrames(entries, table);
+        try (WorkAhead<byte[]> ahead = WorkAhead.start(entries.size(), framedBytes, i -> valueFrame(entries.get(i)))) {
+            putValueFrames(entries, table, ahead);
+        }
         height = header.height();
         bodyCrc = SegmentFormat.crc(frame.array(), FrameFormat.HEAD_LENGTH, bodyEnd - FrameFormat.HEAD_LENGTH);
         valueCount = framed;
@@ -145,7 +150,7 @@ final class FrameEncoder {
         return stored > 0;
     }
 
-    private void putValueFrames(List<BlockEntry> entries, int table) {
+    private void putValueFrames(List<BlockEntry> entries, int table, @Nullable WorkAhead<byte[]> ahead) {
         int next = table;
         for (int i = 0; i < entries.size(); i++) {
             BlockEntry entry = entries.get(i);
@@ -157,8 +162,23 @@ final class FrameEncoder {
             valueOffsets[i] = at;
             frame.setI32(next, at);
             next += 4;
-            putValueFrame(entry, at);
+            byte[] made = ahead == null ? null : ahead.made(i);
+            if (made == null) {
+                putValueFrame(entry, at);
+            } else {
+                frame.bytes(made);
+            }
         }
+    }
+
+    /** The frame of a value that is present and gets one, otherwise null. Any thread may call this. */
+    private byte @Nullable [] valueFrame(BlockEntry entry) {
+        StoredValue value = entry.value();
+        if (!entry.isFramed(inlineValueLimit) || value.isErased()) {
+            return null;
+        }
+        byte[] room = new byte[ValueFrameFormat.encodeBound(entry.valueLength(), entry.saltLength())];
+        return Arrays.copyOf(room, ValueFrameFormat.encode(value.value(), value.salt(), room, 0));
     }
 
     private void putValueFrame(BlockEntry entry, int at) {

@@ -6,24 +6,24 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a second core help to hash a large batch. The writer goes through the operations from the front, and a thread of
- * the common pool from the back, until they meet. The writer never waits: it makes each entry that it does not find.
+ * Lets a second core help to hash or compress a large batch. The writer goes through the operations from the front, and
+ * a thread of the common pool from the back, until they meet. The writer never waits: it makes what it does not find.
  *
  * <p>Threading: created, used and closed by the writer.
  */
-public final class HashingAhead implements AutoCloseable {
+public final class WorkAhead<T> implements AutoCloseable {
 
-    /** Hashing a smaller batch takes hardly longer than waking a thread. */
+    /** The work on a smaller batch takes hardly longer than waking a thread. */
     private static final int BYTES_MIN = 128 << 10;
 
     private static final boolean HAS_SECOND_CORE = Runtime.getRuntime().availableProcessors() > 1;
 
-    private final IntFunction<@Nullable BlockEntry> maker;
-    private final AtomicReferenceArray<@Nullable BlockEntry> made;
+    private final IntFunction<@Nullable T> maker;
+    private final AtomicReferenceArray<@Nullable T> made;
     private final ForkJoinTask<?> task = ForkJoinTask.adapt(this::run);
     private volatile boolean met;
 
-    private HashingAhead(int operations, IntFunction<@Nullable BlockEntry> maker) {
+    private WorkAhead(int operations, IntFunction<@Nullable T> maker) {
         this.maker = maker;
         this.made = new AtomicReferenceArray<>(operations);
     }
@@ -31,13 +31,13 @@ public final class HashingAhead implements AutoCloseable {
     /**
      * Starts the help, or returns null if it would not pay.
      *
-     * @param maker encodes and hashes the operation with a number
+     * @param maker does the work for the operation with a number
      */
-    public static @Nullable HashingAhead start(int operations, long bytes, IntFunction<@Nullable BlockEntry> maker) {
+    public static <T> @Nullable WorkAhead<T> start(int operations, long bytes, IntFunction<@Nullable T> maker) {
         if (bytes < BYTES_MIN || operations < 2 || !HAS_SECOND_CORE) {
             return null;
         }
-        HashingAhead ahead = new HashingAhead(operations, maker);
+        WorkAhead<T> ahead = new WorkAhead<>(operations, maker);
         ForkJoinTask<?> unused = ahead.task.fork();
         return ahead;
     }
@@ -49,16 +49,13 @@ public final class HashingAhead implements AutoCloseable {
         }
     }
 
-    /** The entry of an operation. The writer asks for them in order. */
-    public @Nullable BlockEntry entry(int operation) {
-        BlockEntry entry = made.getAcquire(operation);
-        if (entry == null) {
-            return maker.apply(operation);
-        }
-        if (!met) {
+    /** What the helper has made for an operation, or null. The writer asks for them in order. */
+    public @Nullable T made(int operation) {
+        T result = made.getAcquire(operation);
+        if (result != null && !met) {
             met = true;
         }
-        return entry;
+        return result;
     }
 
     /** Takes the task back if the pool was too busy to begin it. */

@@ -38,6 +38,9 @@ public final class Ledger implements AutoCloseable {
     private final List<String> recoveryNotes;
     private final boolean clean;
 
+    /** The height from which recovery has left blocks to {@link #replayFrom}; {@link Long#MAX_VALUE} if it left none. */
+    private final long skippedFrom;
+
     /** The head at a clean open, which the record of the clean close already contains; otherwise null. */
     private final @Nullable LedgerPoint recorded;
 
@@ -77,6 +80,7 @@ public final class Ledger implements AutoCloseable {
         this.tree = tree;
         this.recoveryNotes = List.copyOf(notes);
         this.clean = found.clean();
+        this.skippedFrom = found.skipped() ? found.checkedFrom() : Long.MAX_VALUE;
         this.recorded = found.clean() ? found.end() : null;
         this.damage = found.damage();
         this.unfinished = found.unfinished();
@@ -106,8 +110,39 @@ public final class Ledger implements AutoCloseable {
             SignedEvidence signed)
             throws IOException {
         FileSystem fileSystem = environment.fileSystem();
-        LedgerRecovery.Found found =
-                LedgerRecovery.run(fileSystem, directory, quarantine, options.readOnly(), known, signed);
+        return open(
+                environment,
+                directory,
+                options,
+                LedgerRecovery.run(fileSystem, directory, quarantine, options.readOnly(), false, known, signed));
+    }
+
+    /**
+     * Like {@link #open}, for a caller that reads all blocks after {@code known} with {@link #replayFrom} before it uses
+     * the ledger in any other way. After a crash they are then checked once instead of twice.
+     */
+    public static Ledger openForReplay(
+            Environment environment,
+            Path directory,
+            Path quarantine,
+            LedgerOptions options,
+            @Nullable LedgerPoint known,
+            SignedEvidence signed)
+            throws IOException {
+        // A read-only ledger must know where its damage begins.
+        boolean readOnly = options.readOnly();
+        return open(
+                environment,
+                directory,
+                options,
+                LedgerRecovery.run(
+                        environment.fileSystem(), directory, quarantine, readOnly, !readOnly, known, signed));
+    }
+
+    private static Ledger open(
+            Environment environment, Path directory, LedgerOptions options, LedgerRecovery.Found found)
+            throws IOException {
+        FileSystem fileSystem = environment.fileSystem();
         SegmentPool pool = new SegmentPool(fileSystem, directory, options.openSegmentsMax(), found.lastSegment());
         SegmentWriter writer = null;
         LedgerPoint end = found.end();
@@ -127,6 +162,9 @@ public final class Ledger implements AutoCloseable {
         LedgerTree tree = options.readOnly()
                 ? null
                 : LedgerTree.open(fileSystem, directory, false, pool, end, found.checkedFrom(), found.clean(), notes);
+        if (tree != null && end != null && !found.skipped()) {
+            tree.record(end);
+        }
         return new Ledger(environment, directory, options, found, pool, tree, notes, writer);
     }
 
@@ -358,7 +396,7 @@ public final class Ledger implements AutoCloseable {
      */
     public @Nullable LedgerPoint refresh(@Nullable LedgerPoint known) throws IOException {
         LedgerRecovery.Found found =
-                LedgerRecovery.run(environment.fileSystem(), directory, directory, true, known, blocks -> 0);
+                LedgerRecovery.run(environment.fileSystem(), directory, directory, true, false, known, blocks -> 0);
         if (found.damage() != null) {
             throw found.damage();
         }
@@ -415,6 +453,11 @@ public final class Ledger implements AutoCloseable {
      */
     public LedgerCursor blocksFrom(LedgerPoint start) {
         return new LedgerCursor(pool, start, head, null, null);
+    }
+
+    /** Like {@link #blocksFrom(LedgerPoint)}, and makes the checks that {@link #openForReplay} has skipped. */
+    public LedgerCursor replayFrom(LedgerPoint start) {
+        return blocksFrom(start).checkingValuesFrom(skippedFrom);
     }
 
     /**

@@ -28,6 +28,7 @@ public final class LedgerCursor implements Closeable {
     private LedgerPoint point;
     private final CurrentReader reader = new CurrentReader(this::open);
     private boolean fromDisk;
+    private long valuesCheckedFrom = Long.MAX_VALUE;
     private int window = FrameReader.WINDOW;
 
     LedgerCursor(
@@ -58,6 +59,12 @@ public final class LedgerCursor implements Closeable {
         return this;
     }
 
+    /** Makes the cursor verify the checksums of all values without a salt, from a height on. */
+    LedgerCursor checkingValuesFrom(long height) {
+        valuesCheckedFrom = height;
+        return this;
+    }
+
     /** The point after the last block read. */
     public LedgerPoint point() {
         return point;
@@ -83,6 +90,9 @@ public final class LedgerCursor implements Closeable {
                 case BLOCK -> {
                     LedgerBlock block = frames.blockAt(offset);
                     block.checkLedger(frames.segment().header().ledgerId());
+                    if (point.blocks() >= valuesCheckedFrom) {
+                        block.checkValueFrames(false);
+                    }
                     if (erased != null) {
                         block.hideErased(erased);
                     }

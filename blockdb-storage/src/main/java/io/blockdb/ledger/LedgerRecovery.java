@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *       that ends at each point is read and compared. The ledger must also have at least as many blocks as were signed,
  *       because blocks are synced before they are signed.
  *   <li>{@link TailScan} finds the end. A torn tail is copied to quarantine, synced there, and then removed from the
- *       segment.
+ *       segment. If the caller reads all blocks after its known point anyway, the scan skips most of those that are
+ *       known to be synced, and the caller finds any damage in them.
  *   <li>Frames that are not known to be synced are written again to the same place and synced. The same is done for the
  *       seal of the last segment. This is necessary because after a failed sync the system treats unwritten pages as
  *       clean, so neither another sync nor reading them proves that they are on disk.
@@ -37,6 +38,7 @@ final class LedgerRecovery {
     private final FileSystem fileSystem;
     private final Path directory;
     private final boolean readOnly;
+    private final boolean maySkip;
     private final List<String> notes = new ArrayList<>();
     private final TailRepair repair;
     private final SegmentPool pool;
@@ -54,11 +56,13 @@ final class LedgerRecovery {
             Path directory,
             Path quarantine,
             boolean readOnly,
+            boolean maySkip,
             SegmentPool pool,
             SignedEvidence signed) {
         this.fileSystem = fileSystem;
         this.directory = directory;
         this.readOnly = readOnly;
+        this.maySkip = maySkip;
         this.signed = signed;
         this.repair = new TailRepair(fileSystem, directory, quarantine, notes);
         this.pool = pool;
@@ -69,7 +73,8 @@ final class LedgerRecovery {
      *
      * @param end the point after the last block, null if there is no block
      * @param durableBlocks number of blocks known to be synced
-     * @param checkedFrom the height from which recovery has hashed all blocks and checked their chain
+     * @param checkedFrom the height from which all blocks are hashed and their chain is checked
+     * @param skipped whether recovery has left a part of that check to its caller
      * @param lastSegment number of the last segment, 0 if there is none
      * @param sealed whether the last segment is sealed
      * @param clean whether the ledger ends where the last clean close recorded it
@@ -82,6 +87,7 @@ final class LedgerRecovery {
             @Nullable LedgerPoint end,
             long durableBlocks,
             long checkedFrom,
+            boolean skipped,
             long lastSegment,
             boolean sealed,
             boolean clean,
@@ -92,6 +98,7 @@ final class LedgerRecovery {
     /**
      * Checks the ledger and, unless read-only, repairs its end.
      *
+     * @param maySkip whether the caller checks all blocks after {@code known}
      * @param known a point of the ledger that another source knows to be synced, or null
      * @param signed the minimum length of the ledger, known from a signature
      */
@@ -100,6 +107,7 @@ final class LedgerRecovery {
             Path directory,
             Path quarantine,
             boolean readOnly,
+            boolean maySkip,
             @Nullable LedgerPoint known,
             SignedEvidence signed)
             throws IOException {
@@ -107,7 +115,8 @@ final class LedgerRecovery {
         String missing = null;
         for (; ; ) {
             try (SegmentPool pool = new SegmentPool(fileSystem, directory, 2, 0)) {
-                LedgerRecovery recovery = new LedgerRecovery(fileSystem, directory, quarantine, readOnly, pool, signed);
+                LedgerRecovery recovery =
+                        new LedgerRecovery(fileSystem, directory, quarantine, readOnly, maySkip, pool, signed);
                 try {
                     return recovery.find(known);
                 } catch (CorruptionException e) {
@@ -156,7 +165,7 @@ final class LedgerRecovery {
     }
 
     private Found unborn() {
-        return new Found(null, 0, 0, 0, false, false, null, unfinished, notes);
+        return new Found(null, 0, 0, false, 0, false, false, null, unfinished, notes);
     }
 
     private void listSegments() throws IOException {
@@ -223,7 +232,7 @@ final class LedgerRecovery {
             repair.remove(path, true);
         }
         last--;
-        return new Found(end, blocks, blocks, last, last > 0, false, null, unfinished, notes);
+        return new Found(end, blocks, blocks, false, last, last > 0, false, null, unfinished, notes);
     }
 
     private boolean holdsFrames(Path path) throws IOException {
@@ -243,8 +252,9 @@ final class LedgerRecovery {
                     start = point;
                 }
             }
+            LedgerPoint late = maySkip ? TailScan.lateStart(segment, start) : start;
             TailScan.Result scan =
-                    new TailScan(segment, start, Math.max(durable, begin.blocks())).run(this::evidenceBeyond);
+                    new TailScan(segment, late, Math.max(durable, late.blocks())).run(this::evidenceBeyond);
             CorruptionException torn = scan.torn();
             if (torn != null) {
                 String note = "A write was torn: " + torn.getMessage() + ". The ledger ends before it, after "
@@ -269,7 +279,16 @@ final class LedgerRecovery {
                     && recorded.blocks() == scan.end().blocks();
             long synced = readOnly ? scan.durableBlocks() : scan.end().blocks();
             return new Found(
-                    scan.end(), synced, start.blocks(), last, scan.sealOffset() >= 0, clean, null, unfinished, notes);
+                    scan.end(),
+                    synced,
+                    start.blocks(),
+                    !late.equals(start),
+                    last,
+                    scan.sealOffset() >= 0,
+                    clean,
+                    null,
+                    unfinished,
+                    notes);
         }
     }
 
@@ -391,6 +410,7 @@ final class LedgerRecovery {
                         end.isGenesis() ? null : end,
                         end.blocks(),
                         end.blocks(),
+                        false,
                         number,
                         true,
                         false,
@@ -403,6 +423,6 @@ final class LedgerRecovery {
                 }
             }
         }
-        return new Found(null, 0, 0, 0, false, false, damage, null, notes);
+        return new Found(null, 0, 0, false, 0, false, false, damage, null, notes);
     }
 }

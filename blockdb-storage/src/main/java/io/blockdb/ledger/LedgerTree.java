@@ -119,7 +119,7 @@ public final class LedgerTree implements Closeable {
      *
      * @param ledgerDirectory the tree's directory is next to it
      * @param end the ledger's head, null if there is no block
-     * @param checkedFrom the height from which the caller has just checked the chain
+     * @param checkedFrom the height from which the caller checks the chain before it records or uses the tree
      * @param clean whether the ledger was closed properly, so that the tree was recorded at or near its end
      * @param notes receives what was found and done
      */
@@ -139,15 +139,11 @@ public final class LedgerTree implements Closeable {
             tree.recorded = opening.checkedFrom(checkedFrom).run();
             tree.followed(end, opening.room());
             notes.addAll(opening.notes());
-            if (end != null && !readOnly && tree.isWorthRecording(end)) {
-                if (clean
-                        && tree.recorded.isGenesis()
-                        && !opening.created()
-                        && opening.notes().isEmpty()) {
-                    notes.add(
-                            "The ledger tree was missing and was built from the ledger: " + end.blocks() + " blocks.");
-                }
-                tree.record(end);
+            boolean missing = tree.recorded.isGenesis()
+                    && !opening.created()
+                    && opening.notes().isEmpty();
+            if (missing && clean && end != null && !readOnly && tree.isWorthRecording(end)) {
+                notes.add("The ledger tree was missing and was built from the ledger: " + end.blocks() + " blocks.");
             }
         } catch (IOException | RuntimeException e) {
             tree.fail(e);

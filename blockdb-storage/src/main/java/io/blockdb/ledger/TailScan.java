@@ -48,6 +48,9 @@ final class TailScan {
             long sealOffset,
             @Nullable CorruptionException torn) {}
 
+    /** The distance from the end of the file at which {@link #lateStart} looks first. */
+    private static final long FIRST_LOOK = 512 << 10;
+
     private final FrameReader reader;
     private LedgerPoint point;
     private long durableBlocks;
@@ -70,6 +73,34 @@ final class TailScan {
         this.reader = new FrameReader(segment, FrameReader.WINDOW);
         this.point = start;
         this.durableBlocks = durableBlocks;
+    }
+
+    /**
+     * Finds a point near the end of a segment that is known to be synced, so that no write before it can be torn. Looks
+     * at frames further and further from the end, until one is covered by the durable_blocks of a later one.
+     *
+     * @return {@code start} if there is no such point after it, or if a frame on the way is invalid
+     */
+    static LedgerPoint lateStart(Segment segment, LedgerPoint start) throws IOException {
+        FrameReader reader = new FrameReader(segment, FrameReader.SMALL_WINDOW);
+        long size = segment.size() & -Long.BYTES;
+        long durable = 0;
+        try {
+            for (long back = FIRST_LOOK; size - back > start.place().offset(); back *= 2) {
+                long at = HeadSearch.frames(segment::read, segment.header().nonce(), size - back)
+                        .next();
+                if (at >= 0) {
+                    FrameFormat.Head head = reader.headAt(at);
+                    if (head.height() < durable) {
+                        return reader.blockAt(at).pointBehind();
+                    }
+                    durable = Math.max(durable, head.durableBlocks());
+                }
+            }
+            return start;
+        } catch (CorruptionException e) {
+            return start; // The scan will find it again, and say what it is.
+        }
     }
 
     /**

@@ -168,7 +168,7 @@ public final class Opener {
     }
 
     private Ledger openLedger(@Nullable LedgerPoint reached) throws IOException {
-        Ledger ledger = Ledger.open(
+        Ledger ledger = Ledger.openForReplay(
                 environment,
                 directory.ledger(),
                 directory.quarantine(),
@@ -316,7 +316,7 @@ public final class Opener {
         long blocks = 0;
         seen = from;
         try (Replay replay =
-                new Replay(ledger.blocksFrom(from), head.blocks() - from.blocks(), Replay.partBytes(options))) {
+                new Replay(ledger.replayFrom(from), head.blocks() - from.blocks(), Replay.partBytes(options))) {
             for (Replay.Part part; (part = nextPart(replay)) != null; ) {
                 part.insertInto(index);
                 seen = part.end();

@@ -14,22 +14,19 @@ import io.blockdb.ledger.ValuePlace;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the blocks that the index lacks, in parts whose entries are inserted in key order. A memtable accepts
+ * Reads the blocks that the index lacks, in parts whose entries are inserted roughly in key order. A memtable accepts
  * neighbouring keys faster than entries in ledger order. If there is much to read, a separate thread reads
  * and checks the next part while the current one is inserted.
  *
  * <p>A part consists of whole blocks in ledger order. {@link #next} throws a read failure after it has returned all
  * parts before it.
- *
- * <p>Measured with 330,000 entries of 100 bytes in as many blocks: 500 to 540 ms of processor time instead of 650 to 730, on two
- * threads instead of one.
  *
  * <p>Threading: one thread at a time.
  */
@@ -77,12 +74,7 @@ final class Replay implements AutoCloseable {
             int kind,
             long expiresAt,
             byte[] value,
-            @Nullable ValuePlace place) {
-        static int compareKeys(Entry a, Entry b) {
-            int order = Long.compareUnsigned(a.prefix, b.prefix);
-            return order != 0 ? order : Arrays.compareUnsigned(a.key, b.key);
-        }
-    }
+            @Nullable ValuePlace place) {}
 
     /** A sequence of whole blocks. */
     static final class Part {
@@ -110,12 +102,30 @@ final class Replay implements AutoCloseable {
         }
 
         /**
-         * Inserts the entries in the order of their keys. The order of the tables does not matter, since the memtable
+         * Sorts the numbers of the entries by the first bits in which their keys differ. An exact order would cost more
+         * than it saves.
+         */
+        private int[] roughOrder() {
+            long varying = 0;
+            for (Entry entry : entries) {
+                varying |= entry.prefix ^ entries.get(0).prefix;
+            }
+            int shared = Long.numberOfLeadingZeros(varying);
+            long numberMask = 2L * Integer.highestOneBit(entries.size()) - 1;
+            return IntStream.range(0, entries.size())
+                    .mapToLong(i -> ((entries.get(i).prefix << shared) & ~numberMask) | i)
+                    .sorted()
+                    .mapToInt(word -> (int) (word & numberMask))
+                    .toArray();
+        }
+
+        /**
+         * Inserts the entries, with similar keys together. The order of the tables does not matter, since the memtable
          * has a list for each.
          */
         void insertInto(Index index) {
-            entries.sort(Entry::compareKeys);
-            for (Entry entry : entries) {
+            for (int number : roughOrder()) {
+                Entry entry = entries.get(number);
                 index.insert(
                         entry.table,
                         entry.key,

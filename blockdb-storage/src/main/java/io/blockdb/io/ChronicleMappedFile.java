@@ -139,14 +139,18 @@ final class ChronicleMappedFile implements MappedFile {
 
     @Override
     public void get(long position, byte[] target, int offset, int length) throws IOException {
-        Objects.checkFromIndexSize(offset, length, target.length);
-        MappedBytesStore bytes = checked(position, length);
         try {
-            bytes.read(position, target, offset, length);
+            copy(position, target, offset, length);
             Mapping.throwPendingFault();
         } catch (InternalError e) {
             throw Mapping.unreadable(file, size, position, length, e);
         }
+    }
+
+    @Override
+    public void copy(long position, byte[] target, int offset, int length) {
+        Objects.checkFromIndexSize(offset, length, target.length);
+        checked(position, length).read(position, target, offset, length);
     }
 
     private MappedBytesStore checked(long position, long length) {

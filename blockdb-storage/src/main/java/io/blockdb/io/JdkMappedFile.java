@@ -131,19 +131,24 @@ final class JdkMappedFile implements MappedFile {
 
     @Override
     public void get(long position, byte[] target, int offset, int length) throws IOException {
-        Objects.checkFromIndexSize(offset, length, target.length);
-        MappedByteBuffer[] all = checked(position, length);
         try {
-            for (int done = 0; done < length; ) {
-                MappedByteBuffer part = all[(int) ((position + done) >>> partBits)];
-                int within = within(position + done);
-                int count = Math.min(length - done, part.capacity() - within);
-                part.get(within, target, offset + done, count);
-                done += count;
-            }
+            copy(position, target, offset, length);
             Mapping.throwPendingFault();
         } catch (InternalError e) {
             throw Mapping.unreadable(file, size, position, length, e);
+        }
+    }
+
+    @Override
+    public void copy(long position, byte[] target, int offset, int length) {
+        Objects.checkFromIndexSize(offset, length, target.length);
+        MappedByteBuffer[] all = checked(position, length);
+        for (int done = 0; done < length; ) {
+            MappedByteBuffer part = all[(int) ((position + done) >>> partBits)];
+            int within = within(position + done);
+            int count = Math.min(length - done, part.capacity() - within);
+            part.get(within, target, offset + done, count);
+            done += count;
         }
     }
 

@@ -2,6 +2,7 @@ package io.blockdb.io;
 
 import java.io.Closeable;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A whole file mapped for reading. The methods are plain loads with bounds checks, and copies to the heap. Native and
@@ -31,6 +32,35 @@ public interface MappedFile extends Closeable {
 
     /** Copies {@code length} bytes from {@code position} to {@code target} at {@code offset}. */
     void get(long position, byte[] target, int offset, int length) throws IOException;
+
+    /** For {@link #getAll} only: like {@link #get}, but a missing page may show later, as an {@link InternalError}. */
+    default void copy(long position, byte[] target, int offset, int length) throws IOException {
+        get(position, target, offset, length);
+    }
+
+    /**
+     * Copies pieces of several files, each to the start of its target. Nothing comes between the copies, so the processor
+     * waits for the memory of several at the same time. Pieces without a file are left out.
+     *
+     * @return false if a page is missing; the targets then contain anything, and {@link #get} says what is wrong
+     */
+    static boolean getAll(@Nullable MappedFile[] files, long[] positions, byte[][] targets, int[] lengths, int count) {
+        try {
+            try {
+                for (int i = 0; i < count; i++) {
+                    MappedFile file = files[i];
+                    if (file != null) {
+                        file.copy(positions[i], targets[i], 0, lengths[i]);
+                    }
+                }
+            } finally {
+                Mapping.throwPendingFault();
+            }
+            return true;
+        } catch (IOException | InternalError e) {
+            return false;
+        }
+    }
 
     /** The exception to throw for an {@link InternalError} that occurred while reading this file. */
     IOException damaged(InternalError error);

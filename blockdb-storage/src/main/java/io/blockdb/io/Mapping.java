@@ -23,8 +23,8 @@ final class Mapping {
     /** Whether Chronicle works, as far as is known. Changes at most once, from true to false. */
     private static volatile boolean chronicle = isOpenToChronicle();
 
-    /** Always 1, but the compiler cannot know that. */
-    private static volatile int one = 1;
+    /** Always 0, but the compiler cannot know that. */
+    private static volatile int zero;
 
     private Mapping() {}
 
@@ -83,9 +83,9 @@ final class Mapping {
      * large allocations do not help.
      */
     static void throwPendingFault() {
-        int unknown = one;
-        if (new byte[unknown][unknown].length != 1) {
-            throw new AssertionError("one is " + unknown);
+        int unknown = zero;
+        if (new byte[unknown][unknown].length != 0) {
+            throw new AssertionError("zero is " + unknown);
         }
     }
 

@@ -487,6 +487,11 @@ public final class Ledger implements AutoCloseable {
         }
     }
 
+    /** Creates a reader that reads several values together. */
+    public ValueBatch valueBatch() {
+        return new ValueBatch(pool);
+    }
+
     /** Statistics about the files and their growth. */
     public LedgerSurvey survey() {
         return new LedgerSurvey(environment.fileSystem(), directory, pool, this::head);

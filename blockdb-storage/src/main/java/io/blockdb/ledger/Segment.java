@@ -177,15 +177,22 @@ final class Segment implements Closeable {
                 name, place.offset(), bytes, 0, length, place.valueLength(), place.saltLength(), false);
     }
 
-    private boolean readMapped(long offset, byte[] target, int length) {
+    /** A map that contains these bytes, or null. It may be used until the segment is released. */
+    @Nullable
+    MappedFile mapWith(long offset, int length) {
         if (unmappable) {
-            return false;
+            return null;
         }
         MappedFile mapped = map;
         if (mapped == null ? ++valuesRead > VALUES_BEFORE_MAP : offset >= mapped.size() + GROWTH_BEFORE_MAP) {
             mapped = mapAgain(mapped);
         }
-        if (mapped == null || offset + length > mapped.size()) {
+        return mapped == null || offset + length > mapped.size() ? null : mapped;
+    }
+
+    private boolean readMapped(long offset, byte[] target, int length) {
+        MappedFile mapped = mapWith(offset, length);
+        if (mapped == null) {
             return false;
         }
         try {

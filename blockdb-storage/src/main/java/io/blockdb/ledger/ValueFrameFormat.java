@@ -168,7 +168,7 @@ final class ValueFrameFormat {
     }
 
     /** Length of the frame at {@code at} without padding, according to its head, or -1 if that is impossible. */
-    private static int lengthAt(byte[] bytes, int at, int available) {
+    static int lengthAt(byte[] bytes, int at, int available) {
         if (available < HEAD_LENGTH || bytes[at + 14] < 0 || (int) INT.get(bytes, at + 4) < 0) {
             return -1;
         }

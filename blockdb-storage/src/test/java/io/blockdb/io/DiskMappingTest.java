@@ -39,7 +39,8 @@ final class DiskMappingTest {
             MappedFile::getLong,
             (map, position) -> copy(map, position, 3),
             (map, position) -> copy(map, position, 200),
-            (map, position) -> copy(map, position, LONGEST));
+            (map, position) -> copy(map, position, LONGEST),
+            DiskMappingTest::copyTogether);
 
     private final FileSystem files = new DiskFileSystem();
 
@@ -92,6 +93,17 @@ final class DiskMappingTest {
                 cutUnderReaders(read);
             }
         }
+    }
+
+    /** Copies two pieces together. If that fails, a single read must report why. */
+    private static long copyTogether(MappedFile map, long position) throws IOException {
+        byte[][] targets = {{1}, new byte[200]};
+        long[] positions = {position, position + 1};
+        if (MappedFile.getAll(new MappedFile[] {map, map}, positions, targets, new int[] {1, 200}, 2)) {
+            assertEquals(0, targets[0][0]);
+            return 0;
+        }
+        return copy(map, position, 201);
     }
 
     private void cutUnderReaders(Read read) throws Exception {

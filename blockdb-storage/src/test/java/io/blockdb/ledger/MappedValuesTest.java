@@ -1,6 +1,9 @@
 package io.blockdb.ledger;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -67,6 +70,33 @@ class MappedValuesTest {
             CorruptionException e = assertThrows(CorruptionException.class, () -> ledger.value(place));
             assertEquals(place.offset(), e.offset());
         }
+    }
+
+    @Test
+    void batchDeliversMappedValuesOnly() throws IOException {
+        try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
+            BlockEntry plain = fixture.entry("plain", 1000, false, false);
+            BlockEntry dull = fixture.entry("dull", 900, false, true);
+            ValuePlace[] places = {append(ledger, dull), append(ledger, plain), null};
+            ValueBatch batch = ledger.valueBatch();
+            for (int i = 0; i < READS; i++) {
+                batch.read(places, 2);
+            }
+            places[2] = append(ledger, fixture.entry("after the map", 1000, false, false));
+
+            batch.read(places, 3);
+            assertTrue(batch.reaches(places[0]));
+            assertArrayEquals(dull.value().value(), batch.take());
+            assertTrue(batch.reaches(places[1]));
+            assertArrayEquals(plain.value().value(), batch.take());
+            assertTrue(batch.reaches(places[2]));
+            assertNull(batch.take());
+
+            fileSystem.truncate(LedgerFixture.segment(1), places[1].offset());
+            batch.read(places, 2);
+            assertFalse(batch.reaches(places[1]));
+        }
+        fileSystem.assertNoOpenFiles();
     }
 
     @Test

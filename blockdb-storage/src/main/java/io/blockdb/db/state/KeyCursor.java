@@ -8,11 +8,13 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.index.DeadRun;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexValue;
+import io.blockdb.ledger.ValueBatch;
 import io.blockdb.ledger.ValuePlace;
 import io.blockdb.memtable.Memtable;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +51,15 @@ public final class KeyCursor implements Closeable {
 
     /** The skipped keys. Most cursors meet none. */
     private @Nullable DeadRun run;
+
+    /** Whether the value of the current key was read. */
+    private boolean valueRead;
+
+    /** Number of keys in a row whose value was read, and from which {@link #next} came here. */
+    private long valuesBefore;
+
+    /** Null until a scan reads values from the ledger. */
+    private @Nullable ValuesAhead ahead;
 
     /**
      * @param newestCovered the newest memtable that {@code entries} covers, or an older one
@@ -99,7 +110,9 @@ public final class KeyCursor implements Closeable {
             return first();
         }
         boolean isAtKey = entriesAtKey;
+        long values = valueRead ? valuesBefore + 1 : 0;
         begin();
+        valuesBefore = values;
         byte[] current = key;
         if (current == null) {
             return false;
@@ -150,6 +163,8 @@ public final class KeyCursor implements Closeable {
         started = true;
         entriesAtKey = false;
         entriesBefore = false;
+        valueRead = false;
+        valuesBefore = 0;
     }
 
     /** Moves the entries past all revisions of a key. */
@@ -369,11 +384,35 @@ public final class KeyCursor implements Closeable {
     public byte[] value() throws IOException {
         IndexValue found = current();
         ValuePlace place = found.place();
-        return place == null ? found.inlineValue() : view.placedValue(place, found, sequence);
+        if (place == null) {
+            valueRead = true;
+            return found.inlineValue();
+        }
+        view.announce(place);
+        byte[] early = readAhead(place);
+        return early != null ? early : view.storedValue(place, found, sequence);
+    }
+
+    /** The current value if it is read together with the next ones, otherwise null. */
+    private byte @Nullable [] readAhead(ValuePlace place) throws IOException {
+        boolean again = valueRead;
+        valueRead = true;
+        // A shorter scan would not win back the second cursor, and the values that it reads in vain.
+        if (valuesBefore < ValueBatch.VALUES_MAX || again || !ValueBatch.accepts(place)) {
+            return null;
+        }
+        if (ahead == null) {
+            ahead = new ValuesAhead(
+                    view.ledger().valueBatch(), index.cursor(table), range.to(), view.entries(), view.timeMicros());
+        }
+        return ahead.value(Objects.requireNonNull(key), sequence, place);
     }
 
     public Revision revision() throws IOException {
-        return view.revision(table, key(), sequence, current());
+        IndexValue found = current();
+        return found.isSalted()
+                ? view.revision(table, key(), sequence, found)
+                : new Revision(table, key(), sequence, Revision.State.PRESENT, value(), found.expiresAt(), -1);
     }
 
     /** The length of the value, which is not read for this. Requires {@link #valid}. */
@@ -401,5 +440,8 @@ public final class KeyCursor implements Closeable {
         key = null;
         value = null;
         entries.close();
+        if (ahead != null) {
+            ahead.close();
+        }
     }
 }

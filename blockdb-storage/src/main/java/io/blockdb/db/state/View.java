@@ -324,8 +324,18 @@ public final class View {
     }
 
     /** Reads a value from the ledger. */
-    byte[] placedValue(ValuePlace place, IndexValue value, long sequence) throws IOException {
+    private byte[] placedValue(ValuePlace place, IndexValue value, long sequence) throws IOException {
+        announce(place);
+        return storedValue(place, value, sequence);
+    }
+
+    /** Must be called before a value is read from the ledger. */
+    void announce(ValuePlace place) {
         announced.accept(place.valueLength());
+    }
+
+    /** Reads a value from the ledger that was announced. */
+    byte[] storedValue(ValuePlace place, IndexValue value, long sequence) throws IOException {
         if (!value.isSalted()) {
             return state.ledger().value(place).value();
         }

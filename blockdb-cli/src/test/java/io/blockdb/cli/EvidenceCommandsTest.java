@@ -45,7 +45,7 @@ class EvidenceCommandsTest {
         says(ExitCode.DONE, "4 revisions of 3 records in table pay", "evidence -t pay --output FILE");
         says(ExitCode.DONE, "0 revisions", "evidence ff --key-encoding hex -t pay --output FILE");
         says(ExitCode.DONE, "Complete:  NOT proved", "evidence plain --output FILE");
-        says(ExitCode.NO, "there is no table 'nowhere'", "evidence -t nowhere --output FILE");
+        says(ExitCode.COULD_NOT, "there is no table 'nowhere'", "evidence -t nowhere --output FILE");
         says(ExitCode.DONE, "Complete:  proved", "evidence --prefix 03/ -t pay --output FILE");
         says(ExitCode.DONE, "Page:      the one that this release writes", CHECK);
         return says(ExitCode.DONE, "The evidence is valid", CHECK + " -o jsonl").out();

@@ -20,9 +20,10 @@ record AskingForState(Asking asking) {
         asking.request("evidence").with("table", "titles").expect(200);
         asking.request("evidence").with("table", "nowhere").expect(404);
         asking.request("evidence").with("key", "a").with("prefix", "b").expect(400);
-        for (int i = 0; i < 2; i++) {
+        // Each of these characters takes six bytes in the file.
+        for (int i = 0; i < 44; i++) {
             asking.request("put")
-                    .body("{\"table\":\"titles\",\"key\":\"scan-" + i + "\",\"value\":\"" + "v".repeat(7 << 20) + "\"}")
+                    .body("{\"table\":\"titles\",\"key\":\"scan-" + i + "\",\"value\":\"" + "<".repeat(64 << 10) + "\"}")
                     .expect(201);
         }
         asking.request("evidence").with("table", "titles").expect(413);

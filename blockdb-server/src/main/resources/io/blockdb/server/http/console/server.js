@@ -134,6 +134,8 @@ export async function logIn(username, password) {
   /** @type {{token: string, name: string, expires_at: number}} */
   const session = await connect({ token: undefined, retryFor: 0 }).request("auth/login", {
     body: { username, password },
+    // Checking a password is slow on purpose, and slower on a busy server.
+    timeout: 60_000,
   });
   storeLogin({ token: session.token, name: session.name, expiresAt: session.expires_at });
 }

@@ -2,5 +2,6 @@
 
 import "./job.js";
 import "./data.js";
+import "./import.js";
 import "./lies.js";
 import "./people.js";

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { after } from "node:test";
+import axe from "axe-core";
 import { chromium } from "playwright-core";
 import { work } from "./servers.js";
 
@@ -113,4 +114,23 @@ export async function saved(page, name) {
   const path = `${work}/${crypto.randomUUID()}-${(await download).suggestedFilename()}`;
   await (await download).saveAs(path);
   return path;
+}
+
+/**
+ * @param {Page} page
+ * @param {string} name
+ */
+export async function mustBeAccessible(page, name) {
+  if (!(await page.evaluate("'axe' in window"))) {
+    await page.evaluate(axe.source);
+  }
+  for (const [colorScheme, width] of /** @type {const} */ ([["light", 1280], ["dark", 375]])) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 800 });
+    /** @type {import("axe-core").AxeResults} */
+    const { violations } = await page.evaluate("axe.run({ resultTypes: ['violations'], preload: false })");
+    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
+    assert.deepEqual(serious.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), [], `${name}, ${colorScheme}`);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, `the width of ${name}`);
+  }
 }

@@ -2,8 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import axe from "axe-core";
-import { keysOf, marks, press, saved, settled, tab, textOf, visit } from "./browser.js";
+import { keysOf, marks, mustBeAccessible, press, saved, settled, tab, textOf, visit } from "./browser.js";
 import { sharded, single, tokenOfNew } from "./servers.js";
 
 /** @typedef {import("./browser.js").Page} Page */
@@ -87,25 +86,6 @@ test("each role sees what it may use, and an auditor meets no dead end", async (
   await press(writer, "Go to the overview");
   assert.equal(await marks(writer), "proved");
 });
-
-/**
- * @param {Page} page
- * @param {string} name
- */
-async function mustBeAccessible(page, name) {
-  if (!(await page.evaluate("'axe' in window"))) {
-    await page.evaluate(axe.source);
-  }
-  for (const [colorScheme, width] of /** @type {const} */ ([["light", 1280], ["dark", 375]])) {
-    await page.emulateMedia({ colorScheme });
-    await page.setViewportSize({ width, height: 800 });
-    /** @type {import("axe-core").AxeResults} */
-    const { violations } = await page.evaluate("axe.run({ resultTypes: ['violations'], preload: false })");
-    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
-    assert.deepEqual(serious.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), [], `${name}, ${colorScheme}`);
-    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, `the width of ${name}`);
-  }
-}
 
 test("every page is accessible in light and dark, and fits a phone", async (t) => {
   const server = await sharded;

@@ -3,6 +3,7 @@ package io.blockdb.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.output.ExitCode;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,11 +39,14 @@ class DemoIT {
         String url;
         try {
             String line = demo.inputReader().readLine();
-            Matcher said = Pattern.compile("\\{\"url\":\"(http://127.0.0.1:\\d+)\",\"password\":\"(.{14})\"}").matcher(line);
+            Matcher said = Pattern.compile("\\{\"url\":\"(http://127.0.0.1:\\d+)\",\"password\":\"(.{14})\"}")
+                    .matcher(line);
             assertTrue(said.matches(), line);
             url = said.group(1);
             String login = "auditor:" + said.group(2);
-            assertEquals(401, open(url + "/api/v1/tables", "auditor:not the password").getResponseCode());
+            assertEquals(
+                    401,
+                    open(url + "/api/v1/tables", "auditor:not the password").getResponseCode());
             for (List<String> expected : List.of(
                     List.of("history/acme/2026-03/P-1042?table=payments", "12480.00.*bank-feed.*10480.00.*jonas"),
                     List.of("history/acme/2026-06/INV-2183?table=invoices", "open.*jonas.*paid.*maria"),
@@ -51,9 +54,13 @@ class DemoIT {
                     List.of("history/cobalt/2026-06/DRAFT-1?table=invoices", "expires_at"),
                     List.of("erasures", "private-0017.*Article 17"),
                     List.of("holds", "tax-audit-2026"),
-                    List.of("scan?table=_transactions", "committed"),
+                    List.of("history/acme/2026-06/P-1901?table=payments", "INV-2183.*maria"),
                     List.of("state/scan?table=payments&prefix=acme/2026-03/", "checkpoint"))) {
-                String answer = new String(open(url + "/api/v1/" + expected.get(0), login).getInputStream().readAllBytes(), UTF_8);
+                String answer = new String(
+                        open(url + "/api/v1/" + expected.get(0), login)
+                                .getInputStream()
+                                .readAllBytes(),
+                        UTF_8);
                 assertTrue(Pattern.compile(expected.get(1)).matcher(answer).find(), () -> expected + ": " + answer);
             }
         } finally {
@@ -68,8 +75,10 @@ class DemoIT {
     }
 
     private static HttpURLConnection open(String url, String login) throws Exception {
-        HttpURLConnection connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
-        connection.setRequestProperty("Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
+        HttpURLConnection connection =
+                (HttpURLConnection) URI.create(url).toURL().openConnection();
+        connection.setRequestProperty(
+                "Authorization", "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)));
         return connection;
     }
 
@@ -78,9 +87,13 @@ class DemoIT {
         try (LaunchedServer server = LaunchedServer.start(directory, "")) {
             CliHarness cli = new CliHarness(directory.resolve("unused")).unset("BLOCKDB_DATA_DIR");
             assertTrue(cli.run("demo", "--url", server.url()).done().contains(server.url()));
-            assertTrue(cli.run("get", "--url", server.url(), "-t", "payments", "acme/2026-03/P-1042").done().contains("10480.00"));
+            assertTrue(cli.run("get", "--url", server.url(), "-t", "payments", "acme/2026-03/P-1042")
+                    .done()
+                    .contains("10480.00"));
             cli.run("demo", "--url", server.url())
-                    .failed(ExitCode.USAGE, "Error: the server has a table customers already: use an empty server for the demo");
+                    .failed(
+                            ExitCode.USAGE,
+                            "Error: the server has a table customers already: use an empty server for the demo");
         }
     }
 
@@ -90,7 +103,9 @@ class DemoIT {
         cli.run("put", "k", "v").done();
         var before = cli.fingerprint();
         cli.run("demo", "--port", "0", "-d", directory.toString())
-                .failed(ExitCode.USAGE, "Error: " + directory + " is not an empty directory: name a new one for the demo");
+                .failed(
+                        ExitCode.USAGE,
+                        "Error: " + directory + " is not an empty directory: name a new one for the demo");
         assertEquals(before, cli.fingerprint());
     }
 }

@@ -1,14 +1,14 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.output.Column;
-import io.blockdb.text.Counts;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
-import io.blockdb.text.Text;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.Selection;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProvedEntry;
+import io.blockdb.text.Counts;
+import io.blockdb.text.Text;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

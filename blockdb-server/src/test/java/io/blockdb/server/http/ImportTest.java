@@ -198,7 +198,7 @@ class ImportTest {
                 "table=large&format=csv&dry_run=true&columns=a&key_template=%7B%23line%7D",
                 "1\n".repeat(100_001), 413, "100,000 rows");
         try (MemoryBudget.Account others = server.memory.forRequest()) {
-            others.take(server.memory.largest() - (1 << 20), "other requests");
+            others.take(server.memory.max() - server.memory.taken() - (1 << 20), "other requests");
             refused(query, rows(1), 429, "repeat the request");
         }
         counts(send(server.port(), admin, query, gzip(rows(2).getBytes(UTF_8))), 2, 0, 0);

@@ -392,6 +392,9 @@ class OpenApiAnswersTest {
             return;
         }
         Asking.Request request = ask(id);
+        if (id.equals("importFile")) {
+            request.with("format", "csv").with("key", "id").body("id,text\n1,a\n");
+        }
         switch (name) {
             case "prefix", "from", "to", "key" -> {
                 if (type.equals("string") && !id.equals("ingest") && !id.equals("importFile")) {

@@ -10,6 +10,7 @@ import { visible } from "./text.js";
 
 /** The server's messages name the options of the command line. These are their fields here. */
 const LABELS = /** @type {Record<string, string>} */ ({
+  "--dry-run": "Dry run",
   "--key": "Key",
   "--key-template": "Key template",
   "--format": "Format",
@@ -29,6 +30,15 @@ const LABELS = /** @type {Record<string, string>} */ ({
 
 const SEPARATORS = { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Bar |" };
 const FORMATS = { csv: "CSV", tsv: "TSV", jsonl: "JSON" };
+/** @type {[string, string][]} */
+const FOOTERS = [
+  ["", "Warn about them"],
+  ["auto", "Leave them out"],
+  ["1", "Leave out the last row"],
+  ["2", "Leave out the last 2 rows"],
+  ["3", "Leave out the last 3 rows"],
+  ["0", "They are records"],
+];
 const ENCODINGS = [
   "UTF-8",
   "windows-1252",
@@ -140,7 +150,7 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
   /** @param {TextChoice} name */
   const setter = (name) => (/** @type {string} */ value) => {
     choices[name] = value;
-    // Other options may give the file other columns.
+    // These options may give the file other columns.
     if (["format", "separator", "encoding", "headerLine", "columns"].includes(name)) {
       choices.key = choices.key === "template" ? choices.key : "";
       choices.types.clear();
@@ -180,16 +190,9 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
   };
   const rows = report?.format !== "jsonl";
   const separator = /** @type {Record<string, string>} */ (SEPARATORS)[report?.separator ?? ""];
-  const footers = {
-    auto: "Leave them out",
-    1: "Leave out the last row",
-    2: "Leave out the last 2 rows",
-    3: "Leave out the last 3 rows",
-    0: "They are records",
-  };
   const ofRows = html`${choice(LABELS["--separator"], "separator", SEPARATORS, found(!choices.separator ? separator : ""))}
     ${text(LABELS["--header-line"], "headerLine", found(report?.header_line))}
-    ${choice(LABELS["--skip-footer"], "footer", footers, "Warn about them")}`;
+    ${select(LABELS["--skip-footer"], FOOTERS, choices.footer, setter("footer"))}`;
   const types = html`<fieldset>
     <legend>${LABELS["--type"]} <span class="soft">Numbers can be added up, and dates compared.</span></legend>
     <div class="choices">

@@ -83,6 +83,14 @@ const reasons = (lines) =>
     ${lines.map(({ line, reason = "" }) => html`<li><span class="soft">Line ${digits(line)}</span>${stored(sentence(inWords(reason)), 1000)}</li>`)}
   </ul>`;
 
+/** @param {string[]} lines the first ones of a file */
+export function headView(lines) {
+  const items = lines.map((text, i) => html`<li><span class="soft">Line ${i + 1}</span> ${stored(text, 200)}</li>`);
+  return lines.length > 0
+    ? html`<section class="card"><h2>The file begins like this</h2><ul class="reasons" tabindex="0">${items}</ul></section>`
+    : nothing;
+}
+
 /**
  * @param {Report} report
  * @param {boolean} [stale] whether the choices have changed since

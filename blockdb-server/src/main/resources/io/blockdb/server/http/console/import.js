@@ -2,7 +2,7 @@
 
 import { OutcomeUnknownError, RefusedError } from "./client/index.js";
 import { inWords, isIdentifier, newChoices, optionsForm, queryOf } from "./import-options.js";
-import { fieldsOf, reportView } from "./import-report.js";
+import { fieldsOf, headView, reportView } from "./import-report.js";
 import { keyed } from "./lit/directives/keyed.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { address } from "./page.js";
@@ -19,6 +19,8 @@ import { counted, explained } from "./text.js";
 /** The server takes no more. A browser often loses the refusal of a long request, so the page checks it too. */
 const FILE_MEGABYTES = 8;
 const TIMEOUT = 300_000;
+const HEAD_BYTES = 8192;
+const HEAD_LINES = 12;
 
 /** A chosen file, and what the server says about it. */
 class Job {
@@ -27,6 +29,8 @@ class Job {
   /** @type {Report | undefined} */
   report;
   problem = "";
+  /** The first lines as they are. They help to correct a file that is refused. @type {string[]} */
+  head = [];
   /** Set while a dry run is under way. @type {AbortController | undefined} */
   checking;
 
@@ -79,7 +83,11 @@ class Job {
       }
       // The client cannot know that a dry run writes nothing.
       const failure = error instanceof OutcomeUnknownError ? error.cause : error;
-      Object.assign(this, { report: undefined, problem: inWords(explained(failure)) });
+      const head = await this.#firstLines();
+      if (signal.aborted) {
+        return;
+      }
+      Object.assign(this, { report: undefined, problem: inWords(explained(failure)), head });
     }
     this.checking = undefined;
     this.page.redraw();
@@ -102,6 +110,11 @@ class Job {
     return column === undefined ? "template" : `column ${column}`;
   }
 
+  async #firstLines() {
+    const text = await this.content.slice(0, HEAD_BYTES).text();
+    return text.includes("\0") ? [] : text.trimEnd().split(/\r\n?|\n/, HEAD_LINES);
+  }
+
   /** @param {Report} report */
   #learnColumns(report) {
     const found = report.columns ?? Object.assign({}, ...report.rows.map(fieldsOf));
@@ -112,7 +125,9 @@ class Job {
 
   /** Writes what the last dry run has shown. Leaving the page does not stop it. */
   async write() {
-    this.report = await this.#send(this.choices, { skip_failed: Boolean(this.report?.failed) });
+    if (this.report && !this.checking) {
+      this.report = await this.#send(this.choices, { skip_failed: this.report.failed > 0 });
+    }
   }
 }
 
@@ -160,20 +175,21 @@ export async function open(page) {
   }
 
   return () => html`${heading("Import", { below: "Nothing is written until you have seen the dry run." })}
-    ${dropZone(job, choose)} ${job ? keyed(job, jobView(job, tables, createVersioned)) : nothing}`;
+    ${dropZone(job, choose, page.isBusy("choose"))} ${job ? keyed(job, jobView(job, tables, createVersioned)) : nothing}`;
 }
 
 /**
  * @param {Job | undefined} job
  * @param {(file: File | undefined) => Promise<void>} choose
+ * @param {boolean} busy
  */
-function dropZone(job, choose) {
+function dropZone(job, choose, busy) {
   const chosen = async (/** @type {Event} */ event) => {
     const input = /** @type {HTMLInputElement} */ (event.target);
     await choose(input.files?.[0]);
     input.value = ""; // The same file can then be chosen again, after it was corrected.
   };
-  return html`<section class="card drop ${job ? "filled" : ""}">
+  return html`<section class="card drop ${job ? "filled" : ""}" aria-busy=${busy}>
     ${
       job
         ? html`<strong>${stored(job.name)}</strong>`
@@ -215,6 +231,7 @@ function jobView(job, tables, createVersioned) {
     <div role="status" class="outcome" aria-busy=${Boolean(job.checking)}>
       ${job.problem ? notice("bad", job.problem) : report ? nothing : notice("info", "The server is reading the file.", "dots")}
     </div>
+    ${job.problem ? headView(job.head) : nothing}
     ${
       report
         ? html`${reportView(report, Boolean(job.checking))}

@@ -1,0 +1,103 @@
+// A file is imported: its dry run, its corrections, and who may write it.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { mustBeAccessible, press, settled, tab, textOf, visit } from "./browser.js";
+import { sharded, single, tokenOfNew } from "./servers.js";
+
+/** @typedef {import("./browser.js").Page} Page */
+
+const STATEMENT = `Account;0815
+
+id;booked;text;amount
+1;02.03.2026;Büro <img src=x>;-1.200,00
+2;30.02.2026;Gas;-80,00
+3;05.03.2026;Salary;3.400,50
+Total;;;2.120,50
+`;
+
+/**
+ * Changes an option, and waits for the new dry run.
+ *
+ * @param {Page} page
+ * @param {string} label
+ * @param {string} value
+ */
+async function set(page, label, value) {
+  const field = page.locator("label", { has: page.locator("span").getByText(label, { exact: true }) }).locator("input, select");
+  if ((await field.evaluate(({ tagName }) => tagName)) === "SELECT") {
+    await field.selectOption(value);
+  } else {
+    await field.fill(value);
+    await field.press("Enter");
+  }
+  await page.evaluate(() => new Promise((drawn) => setTimeout(drawn))); // The page draws in a timer that was set before.
+  await settled(page);
+}
+
+/**
+ * @param {Page} page
+ * @param {string} name
+ * @param {string} text
+ */
+async function drop(page, name, text) {
+  const dataTransfer = await page.evaluateHandle(
+    ([name, text]) => {
+      const transfer = new DataTransfer();
+      transfer.items.add(new File([text], name));
+      return transfer;
+    },
+    [name, text],
+  );
+  await page.dispatchEvent("h1", "drop", { dataTransfer });
+  await settled(page);
+}
+
+test("a file is corrected in its dry run, and then written", async (t) => {
+  const server = await sharded;
+  const table = "bank-2026";
+  const page = await tab(t, server, server.token);
+  await visit(page, "import");
+  const buffer = Buffer.from(STATEMENT, "latin1");
+  await page.getByLabel("Choose a file").setInputFiles({ name: "Bank 2026.csv", mimeType: "text/csv", buffer });
+  await page.getByText("name its encoding with “Encoding”").waitFor();
+  await set(page, "Encoding", "windows-1252");
+  assert.match(await textOf(page), /with “Line of the header”.*Line 3 id;booked/);
+  await page.screenshot({ path: "target/2.png", fullPage: true }); //PIC
+  await set(page, "Line of the header", "3");
+  assert.match(await textOf(page), /Büro <img src=x>.*Write 3 records, leave out 1 row/);
+  await set(page, "Totals and footers", "Leave them out");
+  await set(page, "amount", "Number");
+  assert.match(await textOf(page), /“Numbers: 1.234,50”/);
+  await set(page, "Numbers", "1.234,50");
+  await set(page, "booked", "Date");
+  await set(page, "Dates", "dd.MM.yyyy");
+  assert.match(await textOf(page), /Line 5 .*'30.02.2026', which does not exist/);
+  assert.equal(await server.admin.get("1", { table }), undefined);
+  await page.getByText("More options").click();
+  await page.screenshot({ path: "target/3.png", fullPage: true }); //PIC
+  await mustBeAccessible(page, "a dry run");
+  await page.screenshot({ path: "target/4.png", fullPage: true }); //PIC
+  await page.setViewportSize({ width: 1200, height: 700 }); //PIC
+
+  await press(page, "Create it with a history");
+  await press(page, "Write 2 records, leave out 1 row");
+  assert.match(await textOf(page), /2 records were written/);
+  await page.screenshot({ path: "target/5.png", fullPage: true }); //PIC
+  const stored = '{"id":"1","booked":"2026-03-02","text":"Büro <img src=x>","amount":-1200.00}';
+  assert.equal((await server.admin.get("1", { table }))?.text(), stored);
+
+  await drop(page, "bank-2026.jsonl", `${stored}\n`);
+  assert.match(await textOf(page), /1 already there.*Nothing to write/);
+});
+
+test("a writer imports into its own table only", async (t) => {
+  const server = await single;
+  const page = await tab(t, server, await tokenOfNew(server, { name: "importer", role: "writer", table: "rates" }));
+  await visit(page, "import");
+  await drop(page, "payments.json", '[{"rate":1.10,"id":"USD"}]');
+  assert.match(await textOf(page), /may not write to table 'payments'/);
+  await set(page, "Table", "rates");
+  await press(page, "Write 1 record");
+  assert.equal((await server.admin.get("USD", { table: "rates" }))?.text(), '{"rate":1.10,"id":"USD"}');
+});

@@ -24,7 +24,9 @@ Total;;;2.120,50
  * @param {string} value
  */
 async function set(page, label, value) {
-  const field = page.locator("label", { has: page.locator("span").getByText(label, { exact: true }) }).locator("input, select");
+  const field = page
+    .locator("label", { has: page.locator("span").getByText(label, { exact: true }) })
+    .locator("input, select");
   if ((await field.evaluate(({ tagName }) => tagName)) === "SELECT") {
     await field.selectOption(value);
   } else {
@@ -63,27 +65,22 @@ test("a file is corrected in its dry run, and then written", async (t) => {
   await page.getByText("name its encoding with “Encoding”").waitFor();
   await set(page, "Encoding", "windows-1252");
   assert.match(await textOf(page), /with “Line of the header”.*Line 3 id;booked/);
-  await page.screenshot({ path: "target/2.png", fullPage: true }); //PIC
   await set(page, "Line of the header", "3");
   assert.match(await textOf(page), /Büro <img src=x>.*Write 3 records, leave out 1 row/);
   await set(page, "Totals and footers", "Leave them out");
   await set(page, "amount", "Number");
-  assert.match(await textOf(page), /“Numbers: 1.234,50”/);
-  await set(page, "Numbers", "1.234,50");
+  assert.match(await textOf(page), /“Numbers look like 1.234,50”/);
+  await set(page, "Numbers look like", "1.234,50");
   await set(page, "booked", "Date");
-  await set(page, "Dates", "dd.MM.yyyy");
+  await set(page, "Dates look like", "dd.MM.yyyy");
   assert.match(await textOf(page), /Line 5 .*'30.02.2026', which does not exist/);
   assert.equal(await server.admin.get("1", { table }), undefined);
   await page.getByText("More options").click();
-  await page.screenshot({ path: "target/3.png", fullPage: true }); //PIC
   await mustBeAccessible(page, "a dry run");
-  await page.screenshot({ path: "target/4.png", fullPage: true }); //PIC
-  await page.setViewportSize({ width: 1200, height: 700 }); //PIC
 
   await press(page, "Create it with a history");
   await press(page, "Write 2 records, leave out 1 row");
   assert.match(await textOf(page), /2 records were written/);
-  await page.screenshot({ path: "target/5.png", fullPage: true }); //PIC
   const stored = '{"id":"1","booked":"2026-03-02","text":"Büro <img src=x>","amount":-1200.00}';
   assert.equal((await server.admin.get("1", { table }))?.text(), stored);
 

@@ -19,9 +19,9 @@ const LABELS = /** @type {Record<string, string>} */ ({
   "--header-line": "Line of the header",
   "--skip-footer": "Totals and footers",
   "--type": "Types of the columns",
-  "--decimal-comma": "Numbers: 1.234,50",
-  "--decimal-point": "Numbers: 1,234.50",
-  "--date-format": "Dates",
+  "--decimal-comma": "Numbers look like 1.234,50",
+  "--decimal-point": "Numbers look like 1,234.50",
+  "--date-format": "Dates look like",
   "--columns": "Names of the columns",
   "--value": "Store only this column",
   "--pad": "Missing cells are empty",
@@ -197,13 +197,15 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
     <legend>${LABELS["--type"]} <span class="soft">Numbers can be added up, and dates compared.</span></legend>
     <div class="choices">
       ${columns.map(typeOf)}
-      ${hasType(choices, "number") ? choice("Numbers", "decimal", { point: "1,234.50", comma: "1.234,50" }, "Recognize") : nothing}
+    </div>
+    <div class="choices wide notation">
+      ${hasType(choices, "number") ? choice("Numbers look like", "decimal", { point: "1,234.50", comma: "1.234,50" }, "Recognize") : nothing}
       ${hasType(choices, "date") ? text(LABELS["--date-format"], "dates", "Recognize", DATES) : nothing}
     </div>
   </fieldset>`;
 
   return html`<form class="import" @change=${changed} @submit=${(/** @type {Event} */ event) => event.preventDefault()}>
-    <div class="choices">
+    <div class="choices wide">
       ${text("Table", "table", "", tables)} ${choice(LABELS["--key"], "key", keys, "Recognize")}
       ${choices.key === "template" ? text(LABELS["--key-template"], "template", "{year}/{id}") : nothing}
       ${choice(LABELS["--format"], "format", FORMATS, found(report && !choices.format ? FORMATS[report.format] : ""))}

@@ -111,7 +111,13 @@ class Job {
   }
 
   async #firstLines() {
-    const text = await this.content.slice(0, HEAD_BYTES).text();
+    const bytes = await this.content.slice(0, HEAD_BYTES).arrayBuffer();
+    let text;
+    try {
+      text = new TextDecoder(this.choices.encoding || "UTF-8").decode(bytes);
+    } catch {
+      return []; // The browser does not know the encoding.
+    }
     return text.includes("\0") ? [] : text.trimEnd().split(/\r\n?|\n/, HEAD_LINES);
   }
 
@@ -127,6 +133,7 @@ class Job {
   async write() {
     if (this.report && !this.checking) {
       this.report = await this.#send(this.choices, { skip_failed: this.report.failed > 0 });
+      document.querySelector("h1")?.focus(); // The button that has the focus disappears.
     }
   }
 }
@@ -213,7 +220,7 @@ function jobView(job, tables, createVersioned) {
       ? html` <a href=${address("table", { table: shown })}>Open the table</a>`
       : nothing;
     return html`<div role="status">
-        ${notice(report.failed > 0 ? "warn" : "good", html`${counted(report.imported, "record was", "records were")} written.${link}`)}
+        ${notice("good", html`${counted(report.imported, "record was", "records were")} written.${link}`)}
       </div>
       ${reportView(report)}`;
   }

@@ -144,11 +144,7 @@ class ImportTest {
         assertEquals(";", dry.field("separator"));
         assertEquals("3", dry.field("header_line"));
         assertEquals(404, get("get/1?table=bank").status());
-        refused(
-                "table=bank" + TYPED,
-                STATEMENT,
-                400,
-                "1 line would fail, so nothing was written: line 5: column 'booked'");
+        refused("table=bank" + TYPED, STATEMENT, 400, "The first is line 5: column 'booked'");
 
         Answer written = send("table=bank&skip_failed=true" + TYPED, STATEMENT);
         assertEquals(dry.body().replace("\"dry_run\":true", "\"dry_run\":false"), written.body());

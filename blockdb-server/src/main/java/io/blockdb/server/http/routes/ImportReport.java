@@ -63,7 +63,7 @@ final class ImportReport {
                 .filter(each -> each.action().equals("fail"))
                 .findFirst()
                 .orElseThrow();
-        return "line " + first.line() + ": " + first.reason().replaceFirst("\\.$", "");
+        return "line " + first.line() + ": " + first.reason();
     }
 
     void write(JsonGenerator json) throws IOException {

@@ -114,9 +114,9 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
             FileImport job = new FileImport(db, limits, name, file, options, table, skipUnchanged);
             ImportReport rehearsed = job.rehearse(new Deadline(timeout));
             if (!dryRun && !skipFailed && rehearsed.failed() > 0) {
-                throw Problem.invalid(
-                        Counts.format(rehearsed.failed(), "line") + " would fail, so nothing was written: "
-                                + rehearsed.firstFailure() + ". With skip_failed=true the other lines are written");
+                throw Problem.invalid(Counts.format(rehearsed.failed(), "line")
+                        + " would fail, so nothing was written; skip_failed=true writes the others. The first is "
+                        + rehearsed.firstFailure());
             }
             ImportReport report = dryRun ? rehearsed : job.write();
             Replies.large(ctx, json -> {

@@ -119,12 +119,12 @@ final class Call implements Stream.Listener {
         if (method == null || !method.quick() || server.waitsForMembers) {
             return server.threads;
         }
-        return method.access() == Method.Access.WRITE ? line.writer : line.lane;
+        return method.access() == Method.Access.WRITE ? line.lane.writer : line.lane;
     }
 
     /** Runs what follows a write. */
     Executor answers() {
-        return server.waitsForMembers ? server.threads : line.lane;
+        return line.lane;
     }
 
     /** Runs tasks that may block. */
@@ -418,7 +418,7 @@ final class Call implements Stream.Listener {
 
     @Override
     public void onDataAvailable(Stream stream) {
-        line.lane.execute(inbox::read);
+        line.arrived(inbox::read);
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.blockdb.server.grpc;
 
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.net.Answers;
 import io.blockdb.server.net.Http2Face;
 import io.blockdb.server.net.Shown;
 import io.blockdb.server.net.Traffic;
@@ -64,8 +63,7 @@ public final class GrpcServer implements Http2Face {
     final boolean waitsForMembers;
 
     private final Services services;
-    private final List<Executor> lanes;
-    private final List<Executor> writers;
+    private final List<Lane> lanes;
     private final AtomicInteger others = new AtomicInteger();
     private final AtomicInteger connections = new AtomicInteger();
 
@@ -91,20 +89,15 @@ public final class GrpcServer implements Http2Face {
         this.waitsForMembers = gate.guard(new RequestFacts("", "", "", "", null), Caller.NOBODY, threads)
                 .store()
                 .waitsForMembers();
-        this.lanes = lanes(threads);
-        this.writers = lanes(threads);
-    }
-
-    private static List<Executor> lanes(Executor threads) {
-        return IntStream.range(0, Runtime.getRuntime().availableProcessors())
-                .<Executor>mapToObj(i -> new Answers(threads, 1))
+        this.lanes = IntStream.range(0, Runtime.getRuntime().availableProcessors())
+                .mapToObj(i -> new Lane(threads))
                 .toList();
     }
 
     @Override
-    public BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source) {
+    public BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source, Executor afterReading) {
         int number = Math.floorMod(connections.getAndIncrement(), lanes.size());
-        Line line = new Line(lanes.get(number), writers.get(number), source);
+        Line line = new Line(lanes.get(number), afterReading, source);
         return (stream, frame) -> begin(line, stream, frame);
     }
 
@@ -143,7 +136,7 @@ public final class GrpcServer implements Http2Face {
         lookLater();
         // Checking a password takes a while.
         Executor executor =
-                facts.authorization() == null || facts.authorization().startsWith("Bearer ") ? line.lane : threads;
+                facts.authorization() == null || facts.authorization().startsWith("Bearer ") ? line::arrived : threads;
         CompletableFuture<?> unused = Task.start(() -> {
                     Method checked = check(call, method, encoding, headers.get("grpc-timeout"));
                     return Task.startIn(executor, () -> run(call, checked).thenRun(() -> {}));

@@ -8,10 +8,7 @@ import java.util.concurrent.Executor;
 /** What the calls of one connection share. */
 final class Line {
     /** Runs their short tasks, one at a time and in order. It must never wait. */
-    final Executor lane;
-
-    /** As the lane, for handing writes to the engine. That waits while the disk is behind, and reads go on. */
-    final Executor writer;
+    final Lane lane;
 
     /** The client's address. */
     final String source;
@@ -22,14 +19,21 @@ final class Line {
     /** Bytes of messages that Jetty has yet to write. Only for the lane. */
     long unsent;
 
+    private final Executor afterReading;
     private final Queue<Runnable> writes = new ConcurrentLinkedQueue<>();
     private boolean scheduled;
 
-    Line(Executor lane, Executor writer, String source) {
-        this.writer = writer;
+    Line(Lane lane, Executor afterReading, String source) {
+        this.afterReading = afterReading;
         this.lane = lane;
         this.source = source;
         this.address = Sources.of(source);
+    }
+
+    /** Runs a task in the lane, together with those of everything else that has just arrived. */
+    void arrived(Runnable task) {
+        lane.add(task);
+        afterReading.execute(lane::wake);
     }
 
     /** Starts a write after the tasks that are waiting in the lane, together with theirs. Only for the lane. */

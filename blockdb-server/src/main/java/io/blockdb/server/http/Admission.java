@@ -12,6 +12,7 @@ import io.javalin.http.Context;
 import io.javalin.security.RouteRole;
 import java.io.IOException;
 import java.util.Set;
+import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +42,7 @@ public final class Admission {
                     RequestIds.of(ctx),
                     ctx.method().name(),
                     KeyPath.shown(ctx.path()),
-                    ctx.req().getRemoteAddr(),
+                    Request.getRemoteAddr(Jetty.request(ctx)),
                     ctx.header("Authorization"));
             ctx.attribute(FACTS, known);
         }
@@ -53,8 +54,7 @@ public final class Admission {
      *
      * @param stream whether the response is a stream that stays open until one side closes it
      */
-    void admit(Context ctx, boolean stream) throws IOException {
-        Access access = access(ctx.routeRoles());
+    void admit(Context ctx, Access access, boolean stream) throws IOException {
         if (access == Access.OPEN) {
 
             return;
@@ -73,7 +73,8 @@ public final class Admission {
         }
     }
 
-    private static Access access(Set<RouteRole> roles) {
+    /** The rights that a route of Javalin requires. */
+    static Access access(Set<RouteRole> roles) {
         for (RouteRole role : roles) {
             if (role instanceof Access access) {
                 return access;
@@ -108,7 +109,7 @@ public final class Admission {
     private void challenge(Context ctx) {
         ctx.header("WWW-Authenticate", "Bearer realm=\"blockdb\"");
         if (origins.mayUsePassword(ctx) && !Origins.showsToken(ctx)) {
-            ctx.res().addHeader("WWW-Authenticate", "Basic realm=\"blockdb\", charset=\"UTF-8\"");
+            ctx.addHeader("WWW-Authenticate", "Basic realm=\"blockdb\", charset=\"UTF-8\"");
         }
     }
 

@@ -14,7 +14,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Request;
@@ -48,7 +47,7 @@ public final class Body {
     private int length;
 
     private Body(Context ctx, int bytesMax, Duration timeout, Supplier<Problem> tooSlow) {
-        this.request = ServletContextRequest.getServletContextRequest(ctx.req());
+        this.request = Jetty.request(ctx);
         this.bytesMax = bytesMax;
         this.timeout = timeout;
         this.tooSlow = tooSlow;
@@ -152,7 +151,7 @@ public final class Body {
 
     /** Whether a request has a non-empty body. */
     static boolean isSent(Context ctx) {
-        return ctx.req().getContentLengthLong() > 0 || ctx.header("Transfer-Encoding") != null;
+        return Jetty.request(ctx).getLength() > 0 || ctx.header("Transfer-Encoding") != null;
     }
 
     private static boolean isJson(String type) {
@@ -217,7 +216,7 @@ public final class Body {
     /** Reads the rest as it arrives, and then calls the handler. */
     private CompletableFuture<@Nullable Void> rest(Context ctx, Handler next) {
         ctx.attribute(LATE, true);
-        ctx.req().getAsyncContext().setTimeout(0); // The body has a timeout of its own, and so has what follows.
+        Jetty.liftTimeLimit(ctx); // The body has a timeout of its own, and so has what follows.
         EndPoint connection = request.getConnectionMetaData().getConnection().getEndPoint();
         long idle = connection.getIdleTimeout();
         connection.setIdleTimeout(Math.min(idle, timeout.toMillis()));
@@ -261,7 +260,7 @@ public final class Body {
      * wait for.
      */
     static Executor threads(Context ctx) {
-        Request request = ServletContextRequest.getServletContextRequest(ctx.req());
+        Request request = Jetty.request(ctx);
         Executor pool = request.getComponents().getExecutor();
         Executor virtual = VirtualThreads.getVirtualThreadsExecutor(pool);
         return virtual == null ? pool : virtual;

@@ -44,7 +44,7 @@ public final class EntityTags {
 
     /** Changes the tag for a compressed response, which is a representation of its own. */
     static void compress(Context ctx) {
-        String tag = ctx.res().getHeader(HEADER);
+        String tag = Jetty.responseHeader(ctx, HEADER);
         if (tag != null) {
             ctx.header(HEADER, compressed(tag));
         }

@@ -64,7 +64,7 @@ final class Http2Connections extends AbstractHTTP2ServerConnectionFactory implem
     protected ServerSessionListener newSessionListener(Connector connector, EndPoint endPoint) {
         InetAddress client = ((InetSocketAddress) endPoint.getRemoteSocketAddress()).getAddress();
         BiFunction<Stream, HeadersFrame, Stream.Listener> calls =
-                grpc.connected(HostPort.normalizeHost(client.getHostAddress()));
+                grpc.connected(HostPort.normalizeHost(client.getHostAddress()), Port.readInSelector(endPoint));
         return new ServerSessionListener() {
             @Override
             public Map<Integer, Integer> onPreface(Session session) {

@@ -150,7 +150,7 @@ public final class HttpServer implements AutoCloseable {
 
     private ServerConnector connector(Server server, HttpConfiguration http) {
         ServerConnector made = tls == null
-                ? new ServerConnector(server, new KeyPathConnectionFactory(http, headers))
+                ? new Port(server, new KeyPathConnectionFactory(http, headers))
                 : tls.connector(server, http);
         if (grpc != null) {
             made.addConnectionFactory(new Http2Connections(http, grpc, tls != null));
@@ -170,7 +170,8 @@ public final class HttpServer implements AutoCloseable {
 
     private void wrap(Server server) {
         server.setRequestLog(watch);
-        server.insertHandler(feeds.handler(answers()));
+        server.setHandler(feeds.handler(answers())); // in place of Javalin's statistics, which nobody reads
+        server.insertHandler(new Shortcut(routes, settings.requestTimeoutMillis(), traffic.threads()));
         server.insertHandler(headers.handler());
         server.addBean(headers);
         server.insertHandler(new GracefulHandler());

@@ -5,6 +5,7 @@ import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.ForbiddenException;
 import io.javalin.http.Context;
 import java.util.Set;
+import org.eclipse.jetty.io.EndPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +28,6 @@ final class Origins {
     /** The header in which a browser says where a request comes from. Pages cannot change it (W3C, Fetch Metadata). */
     private static final String SITE = "Sec-Fetch-Site";
 
-    /** The attribute in which Jetty stores the client's certificates (Jakarta Servlet, 3.10). */
-    private static final String CERTIFICATES = "jakarta.servlet.request.X509Certificate";
-
     private final HttpSettings settings;
 
     Origins(HttpSettings settings) {
@@ -41,8 +39,7 @@ final class Origins {
      * origin may call the server at all.
      */
     boolean announce(Context ctx) {
-        ctx.res()
-                .addHeader("Vary", "Origin"); // also without an Origin header: caches may serve that response to others
+        ctx.addHeader("Vary", "Origin"); // also without an Origin header: caches may serve that response to others
         String origin = ctx.header("Origin");
         if (origin == null || !settings.cors()) {
             return false;
@@ -80,7 +77,7 @@ final class Origins {
         if (known && showsToken(ctx)) {
             return;
         }
-        if (known || ctx.req().getAttribute(CERTIFICATES) != null) {
+        if (known || hasCertificate(ctx)) {
             throw new ForbiddenException("pages of " + page + " may not use a password or certificate stored in the"
                     + " browser: send an API token (Authorization: Bearer …), or add their origin to"
                     + " server.cors_origins");
@@ -89,7 +86,12 @@ final class Origins {
             throw new ForbiddenException("pages of " + page + " may not call without an API token:"
                     + " add their origin to server.cors_origins to allow it (\"*\" does not)");
         }
-        ctx.res().setHeader(ALLOWED, null); // The browser then withholds the response.
+        ctx.removeHeader(ALLOWED); // The browser then withholds the response.
+    }
+
+    private static boolean hasCertificate(Context ctx) {
+        return Jetty.request(ctx).getAttribute(EndPoint.SslSessionData.ATTRIBUTE) instanceof EndPoint.SslSessionData tls
+                && tls.peerCertificates() != null;
     }
 
     /** Whether a request has a token, valid or not. Browsers never add one by themselves. */

@@ -151,8 +151,8 @@ public final class Problems {
         }
         // These headers describe the response that the request would have had.
         ctx.header("Cache-Control", "no-store");
-        ctx.res().setHeader("ETag", null);
-        ctx.res().setCharacterEncoding((String) null);
+        ctx.removeHeader("ETag");
+        Jetty.forgetCharset(ctx);
         answered(ctx);
         byte[] body = body(problem, problem.kind().status(), KeyPath.shown(ctx.path()));
         if (after > 0 && ComeAgain.isFor(ctx.path(), ctx.header("Accept"), ctx.userAgent())) {

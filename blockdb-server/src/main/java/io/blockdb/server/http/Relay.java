@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -83,11 +82,7 @@ public final class Relay {
     /** The principal for which a member has passed on a request: empty for none, and null if it comes from a client. */
     public static @Nullable String principal(Context ctx) {
         String named = ctx.header(PRINCIPAL);
-        return named != null
-                        && ServletContextRequest.getServletContextRequest(ctx.req())
-                                        .getConnectionMetaData()
-                                        .getConnector()
-                                instanceof LocalConnector
+        return named != null && Jetty.request(ctx).getConnectionMetaData().getConnector() instanceof LocalConnector
                 ? named
                 : null;
     }

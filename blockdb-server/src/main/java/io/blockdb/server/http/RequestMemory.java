@@ -7,7 +7,6 @@ import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Objects;
-import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -57,7 +56,7 @@ public final class RequestMemory {
 
     /** Counts the body before it is read. One body of the largest size always fits if no other request takes memory. */
     void countBody(int bytesMax) {
-        long length = ctx.req().getContentLengthLong();
+        long length = Jetty.request(ctx).getLength();
         boolean unknown = length < 0 && ctx.header("Transfer-Encoding") != null;
         if (unknown || (length > SMALL_BODY && length <= bytesMax)) {
             countBodyAs(unknown ? bytesMax : length);
@@ -79,8 +78,7 @@ public final class RequestMemory {
         if (length > SMALL_TARGET) {
             MemoryBudget.Account kept = budget.forState();
             take(kept, (long) BODY_COPIES * length, "too many watchers have long keys");
-            Request.addCompletionListener(
-                    ServletContextRequest.getServletContextRequest(ctx.req()), failure -> kept.close());
+            Request.addCompletionListener(Jetty.request(ctx), failure -> kept.close());
         }
     }
 
@@ -111,8 +109,7 @@ public final class RequestMemory {
             boolean first = response.held() == 0;
             take(response, Math.max(missing, Delivery.AT_ONCE), "too many large responses are in transit");
             if (first) {
-                Request.addCompletionListener(
-                        ServletContextRequest.getServletContextRequest(ctx.req()), failure -> response.close());
+                Request.addCompletionListener(Jetty.request(ctx), failure -> response.close());
             }
         }
     }

@@ -28,7 +28,7 @@ public record Route(HandlerType method, String template, Access access, List<Str
     Handler negotiated() {
         return ctx -> {
             if (forms.size() > 1) {
-                ctx.res().addHeader("Vary", "Accept");
+                ctx.addHeader("Vary", "Accept");
             }
             Negotiation.check(ctx, forms);
             handler.handle(ctx);

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeSet;
+import org.eclipse.jetty.server.Request;
 
 /**
  * All routes, and what happens before and after each request.
@@ -98,11 +99,16 @@ public final class Routes {
         config.exception(HttpResponseException.class, this::answer);
         config.exception(Exception.class, this::answer);
         config.after(this::finish);
-        config.after(delivery::deliver);
+        config.after(this::deliver);
+    }
+
+    /** The last step of a request. */
+    void deliver(Context ctx) throws IOException {
+        delivery.deliver(ctx);
     }
 
     /** Counts the request, and refuses it if there are too many. */
-    private void take(Context ctx) {
+    void take(Context ctx) {
         ctx.header(RequestIds.HEADER, traffic.log().id(ctx.header(RequestIds.HEADER)));
         ctx.attribute(OPENINGS, node.openings());
         ctx.header("X-Content-Type-Options", "nosniff");
@@ -118,7 +124,9 @@ public final class Routes {
             return; // Health checks must get through especially when the server is overloaded.
         }
         // The member that has passed on a request has counted it for its address.
-        String address = Relay.principal(ctx) != null ? RequestIds.of(ctx) : Sources.of(ctx.ip());
+        String address = Relay.principal(ctx) != null
+                ? RequestIds.of(ctx)
+                : Sources.of(Request.getRemoteAddr(Jetty.request(ctx)));
         Runnable end = traffic.limits().begin(address);
         RequestMemory counted = new RequestMemory(ctx, memory, traffic.limits());
         Runnable release = () -> {
@@ -151,10 +159,12 @@ public final class Routes {
 
     private void admit(Context ctx) throws IOException {
         Endpoint matched = ctx.endpoints().matchedHttpEndpoint();
-        String route = matched == null ? "" : matched.path;
-        if (matched != null) {
-            ctx.attribute(RequestWatch.ROUTE, route);
-        }
+        admit(ctx, matched == null ? "" : matched.path, Admission.access(ctx.routeRoles()));
+    }
+
+    /** Checks the caller and the form of a request for the route with this template. */
+    void admit(Context ctx, String route, Access access) throws IOException {
+        Jetty.request(ctx).setAttribute(RequestWatch.ROUTE, route);
         if (TablePaths.isTemplate(route) && TablePaths.isOfTheServer(ctx.pathParam("table"))) {
             throw new Problem(
                             Problem.Kind.NOT_FOUND,
@@ -162,7 +172,7 @@ public final class Routes {
                                     + " server. For a table of this name use /api/v1 with table=")
                     .with("reason", "NO_SUCH_PATH");
         }
-        admission.admit(ctx, TablePaths.isFeed(route));
+        admission.admit(ctx, access, TablePaths.isFeed(route));
         Percent.check("the path", ctx.path());
         Percent.check("the query", ctx.queryString());
         parameters.check(ctx.method().name(), route, ctx.queryParamMap());
@@ -184,7 +194,8 @@ public final class Routes {
         }
     }
 
-    private void answer(Exception thrown, Context ctx) {
+    /** Answers a failure. */
+    void answer(Throwable thrown, Context ctx) {
         Throwable failure = Task.cause(thrown);
         if (failure instanceof MethodNotAllowedResponse) {
             ctx.header("Allow", String.join(", ", allowed(ctx.path())));

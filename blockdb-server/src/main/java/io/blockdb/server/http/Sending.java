@@ -5,9 +5,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.ee10.servlet.ServletContextResponse;
 import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.IteratingCallback;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.Nullable;
@@ -59,11 +59,11 @@ final class Sending extends IteratingCallback {
      * stops reading.
      */
     static CompletableFuture<@Nullable Void> begin(Context ctx, Source source) {
-        ctx.req().getAsyncContext().setTimeout(0);
+        Jetty.liftTimeLimit(ctx);
         Problems.answered(ctx);
-        ServletContextResponse response = ServletContextResponse.getServletContextResponse(ctx.res());
+        Response response = Jetty.response(ctx);
         EndPoint endPoint =
-                response.getServletRequestState().getServletChannel().getEndPoint();
+                response.getRequest().getConnectionMetaData().getConnection().getEndPoint();
         Scheduler scheduler = response.getRequest().getComponents().getScheduler();
         return new Sending(response, source, scheduler, endPoint::close).begin();
     }

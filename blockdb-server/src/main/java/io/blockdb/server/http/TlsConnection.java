@@ -46,7 +46,7 @@ final class TlsConnection {
                 return super.newSslConnection(connector, endPoint, engine);
             }
         };
-        return new ServerConnector(
+        return new Port(
                 server, new PlainTextRefusal(tls, http, deadline), new KeyPathConnectionFactory(secure, deadline));
     }
 }

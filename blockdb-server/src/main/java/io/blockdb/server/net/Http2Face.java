@@ -1,5 +1,6 @@
 package io.blockdb.server.net;
 
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import org.eclipse.jetty.http2.api.Stream;
 import org.eclipse.jetty.http2.frames.HeadersFrame;
@@ -14,6 +15,7 @@ public interface Http2Face {
      * Called for each new connection. The result takes each of its streams, and must not block.
      *
      * @param source the client's address
+     * @param afterReading runs a task that does not block, once all connections that are ready were read
      */
-    BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source);
+    BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source, Executor afterReading);
 }

@@ -119,6 +119,8 @@ java_flags() {
         server)
             java_options="$java_options -XX:+UseG1GC -XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError"
             java_options="$java_options -XX:+PerfDisableSharedMem"
+            # With its default limits for inlining, the JIT compiler keeps a processor busy for a long time after a start.
+            java_options="$java_options -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9"
             ;;
     esac
     if [ "$java_major" -ge 23 ]; then # Chronicle Bytes works on memory through Unsafe

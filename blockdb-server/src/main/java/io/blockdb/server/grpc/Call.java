@@ -109,7 +109,7 @@ final class Call implements Stream.Listener {
         return memory;
     }
 
-    /** Runs short tasks, in order. */
+    /** Runs short tasks in order, such as what follows a write. */
     Executor lane() {
         return line.lane;
     }
@@ -120,11 +120,6 @@ final class Call implements Stream.Listener {
             return server.threads;
         }
         return method.access() == Method.Access.WRITE ? line.lane.writer : line.lane;
-    }
-
-    /** Runs what follows a write. */
-    Executor answers() {
-        return line.lane;
     }
 
     /** Runs tasks that may block. */

@@ -84,7 +84,7 @@ record WriteMethods(Asked asked) {
         if (!request.getRequestId().isEmpty()) {
             call.markRepeatable();
         }
-        return store.write(batch, call.answers()).thenApply(written -> {
+        return store.write(batch, call.lane()).thenApply(written -> {
             call.wroteTo(written.ledger());
             return Messages.commit(written);
         });

@@ -113,7 +113,7 @@ final class WriteStream {
         boolean repeatable = !batch.getRequestId().isEmpty();
         CompletableFuture<StreamWriteResponse> result = call.work(() -> {
                     GuardedStore store = call.guard().store();
-                    return store.write(asked.batch(store, batch), call.answers());
+                    return store.write(asked.batch(store, batch), call.lane());
                 })
                 .handle((written, failure) -> {
                     StreamWriteResponse.Builder answer = StreamWriteResponse.newBuilder();

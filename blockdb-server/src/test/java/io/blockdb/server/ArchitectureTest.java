@@ -58,7 +58,17 @@ class ArchitectureTest {
 
     /** What a face may ask of a node: how it is, and the way to other members. */
     private static final Set<String> OF_NODE_FOR_FACES = Set.of(
-            "status", "unready", "stats", "cluster", "nodeId", "leaderId", "ledgerId", "openings", "ask", "answerWith");
+            "status",
+            "unready",
+            "stats",
+            "cluster",
+            "nodeId",
+            "leaderId",
+            "otherLeader",
+            "ledgerId",
+            "openings",
+            "ask",
+            "answerWith");
 
     /** The third-party packages that a package may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(

@@ -133,6 +133,11 @@ class TlsTest {
             assertEquals(
                     "HTTP/1.1 200 OK",
                     get(server, Identity.client(known, trusted), "TLSv1.3").status());
+            assertEquals(
+                    "HTTP/1.1 403 Forbidden",
+                    get(server, Identity.client(known, trusted), "TLSv1.3", "Origin: https://other.example\r\n")
+                            .status(),
+                    "a page of another origin may not use the browser's certificate");
             assertThrows(IOException.class, () -> get(server, Identity.client(null, trusted), "TLSv1.2"));
             assertThrows(IOException.class, () -> get(server, Identity.client(stranger, trusted), "TLSv1.2"));
         }
@@ -167,12 +172,16 @@ class TlsTest {
     }
 
     private static Met get(Server server, SSLContext client, String protocol) throws IOException {
+        return get(server, client, protocol, "");
+    }
+
+    private static Met get(Server server, SSLContext client, String protocol, String headers) throws IOException {
         try (SSLSocket socket =
                 (SSLSocket) client.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), server.port())) {
             socket.setSoTimeout(20_000);
             socket.setEnabledProtocols(new String[] {protocol});
             OutputStream out = socket.getOutputStream();
-            out.write("GET /api/v1/tables HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
+            out.write(("GET /api/v1/tables HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" + headers + "\r\n")
                     .getBytes(StandardCharsets.US_ASCII));
             out.flush();
             String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -3,12 +3,14 @@ package io.blockdb.server.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.blockdb.server.node.FaultyDisk;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -98,6 +100,30 @@ class ShortcutTest {
         compare("POST", "/api/v1/put", JSON + "Content-Length: 3000000\r\n", "");
         compare("POST", "/api/v1/put", JSON + "Content-Length: 10\r\n", "{");
         compare("POST", "/api/v1/put", JSON + "Transfer-Encoding: chunked\r\n", "1\r\n{\r\n1\r\n}\r\n0\r\n\r\n");
+    }
+
+    @Test
+    void aWriteThatTakesTooLongIsAnsweredAndNoLongerCounted(@TempDir Path directory) throws IOException {
+        FaultyDisk disk = new FaultyDisk();
+        Map<String, String> settings = Map.of("server.request_timeout", "50ms", "limits.requests_per_address", "1");
+        try (FaultyServer stalled = FaultyServer.open(disk, directory, settings)) {
+            CompletableFuture<Boolean> syncFails = new CompletableFuture<>();
+            disk.failWhen((operation, file) -> operation == FaultyDisk.Operation.SYNC && syncFails.join());
+            try {
+                String body = put("k", 1);
+                String same = "X-Request-Id: same";
+                RunningServer.Answer late = stalled.asked().post("/api/v1/put", body, same);
+                assertEquals(504, late.status());
+                assertEquals("true", late.field("retry_safe"));
+                assertEquals(
+                        late.body(),
+                        stalled.asked()
+                                .post("/api/v1/put", body, same, "X-HTTP-Method-Override: POST")
+                                .body());
+            } finally {
+                syncFails.complete(false);
+            }
+        }
     }
 
     private static String length(String body) {

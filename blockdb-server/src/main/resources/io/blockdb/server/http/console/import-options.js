@@ -10,6 +10,7 @@ import { visible } from "./text.js";
 
 /** The server's messages name the options of the command line. These are their fields here. */
 const LABELS = /** @type {Record<string, string>} */ ({
+  "--dry-run": "Dry run",
   "--key": "Key",
   "--key-template": "Key template",
   "--format": "Format",
@@ -18,9 +19,9 @@ const LABELS = /** @type {Record<string, string>} */ ({
   "--header-line": "Line of the header",
   "--skip-footer": "Totals and footers",
   "--type": "Types of the columns",
-  "--decimal-comma": "Numbers: 1.234,50",
-  "--decimal-point": "Numbers: 1,234.50",
-  "--date-format": "Dates",
+  "--decimal-comma": "Numbers look like 1.234,50",
+  "--decimal-point": "Numbers look like 1,234.50",
+  "--date-format": "Dates look like",
   "--columns": "Names of the columns",
   "--value": "Store only this column",
   "--pad": "Missing cells are empty",
@@ -29,6 +30,15 @@ const LABELS = /** @type {Record<string, string>} */ ({
 
 const SEPARATORS = { ",": "Comma", ";": "Semicolon", "\t": "Tab", "|": "Bar |" };
 const FORMATS = { csv: "CSV", tsv: "TSV", jsonl: "JSON" };
+/** @type {[string, string][]} */
+const FOOTERS = [
+  ["", "Warn about them"],
+  ["auto", "Leave them out"],
+  ["1", "Leave out the last row"],
+  ["2", "Leave out the last 2 rows"],
+  ["3", "Leave out the last 3 rows"],
+  ["0", "They are records"],
+];
 const ENCODINGS = [
   "UTF-8",
   "windows-1252",
@@ -140,7 +150,7 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
   /** @param {TextChoice} name */
   const setter = (name) => (/** @type {string} */ value) => {
     choices[name] = value;
-    // Other options may give the file other columns.
+    // These options may give the file other columns.
     if (["format", "separator", "encoding", "headerLine", "columns"].includes(name)) {
       choices.key = choices.key === "template" ? choices.key : "";
       choices.types.clear();
@@ -180,27 +190,22 @@ export function optionsForm(choices, { columns, tables, versioned, report }, cha
   };
   const rows = report?.format !== "jsonl";
   const separator = /** @type {Record<string, string>} */ (SEPARATORS)[report?.separator ?? ""];
-  const footers = {
-    auto: "Leave them out",
-    1: "Leave out the last row",
-    2: "Leave out the last 2 rows",
-    3: "Leave out the last 3 rows",
-    0: "They are records",
-  };
   const ofRows = html`${choice(LABELS["--separator"], "separator", SEPARATORS, found(!choices.separator ? separator : ""))}
     ${text(LABELS["--header-line"], "headerLine", found(report?.header_line))}
-    ${choice(LABELS["--skip-footer"], "footer", footers, "Warn about them")}`;
+    ${select(LABELS["--skip-footer"], FOOTERS, choices.footer, setter("footer"))}`;
   const types = html`<fieldset>
     <legend>${LABELS["--type"]} <span class="soft">Numbers can be added up, and dates compared.</span></legend>
     <div class="choices">
       ${columns.map(typeOf)}
-      ${hasType(choices, "number") ? choice("Numbers", "decimal", { point: "1,234.50", comma: "1.234,50" }, "Recognize") : nothing}
+    </div>
+    <div class="choices wide notation">
+      ${hasType(choices, "number") ? choice("Numbers look like", "decimal", { point: "1,234.50", comma: "1.234,50" }, "Recognize") : nothing}
       ${hasType(choices, "date") ? text(LABELS["--date-format"], "dates", "Recognize", DATES) : nothing}
     </div>
   </fieldset>`;
 
   return html`<form class="import" @change=${changed} @submit=${(/** @type {Event} */ event) => event.preventDefault()}>
-    <div class="choices">
+    <div class="choices wide">
       ${text("Table", "table", "", tables)} ${choice(LABELS["--key"], "key", keys, "Recognize")}
       ${choices.key === "template" ? text(LABELS["--key-template"], "template", "{year}/{id}") : nothing}
       ${choice(LABELS["--format"], "format", FORMATS, found(report && !choices.format ? FORMATS[report.format] : ""))}

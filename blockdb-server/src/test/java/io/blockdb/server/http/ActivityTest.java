@@ -80,7 +80,8 @@ class ActivityTest {
             assertEquals("2 true", part.field("count") + " " + part.field("withheld"));
             assertEquals(403, server.get(batch + (first + 1), reader).status());
             assertEquals(403, server.get(batch + 0, reader).status());
-            assertEquals(id, server.get(batch + (first + 3), auditor).field("tx_id"));
+            String newest = server.get(recent, auditor).field("sequence_number");
+            assertEquals(id, server.get(batch + newest, auditor).field("tx_id"));
         }
     }
 }

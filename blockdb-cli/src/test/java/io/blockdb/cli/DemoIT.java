@@ -54,7 +54,7 @@ class DemoIT {
                     List.of("history/cobalt/2026-06/DRAFT-1?table=invoices", "expires_at"),
                     List.of("erasures", "private-0017.*Article 17"),
                     List.of("holds", "tax-audit-2026"),
-                    List.of("scan?table=_transactions", "committed"),
+                    List.of("history/acme/2026-06/P-1901?table=payments", "INV-2183.*maria"),
                     List.of("state/scan?table=payments&prefix=acme/2026-03/", "checkpoint"))) {
                 String answer = new String(
                         open(url + "/api/v1/" + expected.get(0), login)

@@ -20,10 +20,14 @@ record AskingForState(Asking asking) {
         asking.request("evidence").with("table", "titles").expect(200);
         asking.request("evidence").with("table", "nowhere").expect(404);
         asking.request("evidence").with("key", "a").with("prefix", "b").expect(400);
-        // Each of these characters takes six bytes in the file.
+    }
+
+    /** Each character of these values takes six bytes in the file. */
+    void tooMuchEvidence() throws IOException {
         for (int i = 0; i < 44; i++) {
             asking.request("put")
-                    .body("{\"table\":\"titles\",\"key\":\"scan-" + i + "\",\"value\":\"" + "<".repeat(64 << 10) + "\"}")
+                    .body("{\"table\":\"titles\",\"key\":\"scan-" + i + "\",\"value\":\"" + "<".repeat(64 << 10)
+                            + "\"}")
                     .expect(201);
         }
         asking.request("evidence").with("table", "titles").expect(413);

@@ -79,6 +79,7 @@ class OpenApiAnswersTest {
             new AskingWithEvents(asking).everything();
             about();
             new AskingAboutMembers(asking).everything(server);
+            new AskingForState(asking).tooMuchEvidence();
             badParameters();
             bodies();
             asking.everywhere(406, request -> request.header("Accept: application/xml"));

@@ -149,17 +149,11 @@
         <directory>${project.build.directory}/webjars/META-INF/resources/webjars/lit-html/${lit-html.version}</directory>
         <includes>
           <include>lit-html.js</include>
-          <include>async-directive.js</include>
           <include>directive.js</include>
           <include>directive-helpers.js</include>
-          <include>directives/class-map.js</include>
-          <include>directives/if-defined.js</include>
           <include>directives/keyed.js</include>
           <include>directives/live.js</include>
-          <include>directives/private-async-helpers.js</include>
-          <include>directives/ref.js</include>
           <include>directives/repeat.js</include>
-          <include>directives/until.js</include>
         </includes>
       </resource>
     </resources>

@@ -1,15 +1,20 @@
 package io.blockdb.raft;
 
+import io.blockdb.raft.MemberService.Submitted;
+import io.blockdb.raft.calls.Channels;
 import io.blockdb.raft.log.GroupIds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
@@ -29,8 +34,11 @@ import org.jspecify.annotations.Nullable;
  * Ratis over gRPC with these changes:
  *
  * <ul>
- *   <li>The leader announces a commit at once while followers have clients, and otherwise within about 20 ms. Ratis itself does so
- *       with the next entry or heartbeat, and a client of a follower would wait for that.
+ *   <li>A follower that keeps up gets its entries through a {@link Lane}.
+ *   <li>A follower that the majority does not need, and whose clients wait for nothing, gets entries at most every 10 ms. It then
+ *       syncs once for many. If it overtakes another follower, the two change their parts.
+ *   <li>The leader announces a commit at once to a follower whose client waits for it, and to the others within about 20 ms. Ratis
+ *       itself does so with the next entry or heartbeat.
  *   <li>The thread that sends to a follower misses no new entry. In Ratis it misses one that comes just before it sleeps.
  *   <li>A follower that fetches blocks is asked now and then whether it is done. Ratis itself asks without a pause.
  *   <li>A follower whose log ends just before the leader's begins fetches blocks. Ratis itself cannot send it the first
@@ -59,6 +67,7 @@ public final class CommitPushRpc implements RpcType {
                         server,
                         state,
                         follower,
+                        parameters.getNonNull(Demands.CHANNELS, Channels.class),
                         parameters
                                 .getNonNull(Demands.KEY, Demands.class)
                                 .of(GroupIds.shardOf(server.getMemberId().getGroupId())));
@@ -66,20 +75,31 @@ public final class CommitPushRpc implements RpcType {
         };
     }
 
-    /** Whether clients of followers wait for commits. Announcing each commit doubles the number of messages. */
+    /** Which commits the clients of followers wait for. Announcing each commit would double the number of messages. */
     static final class Demand {
+        private final List<Appender> appenders = new CopyOnWriteArrayList<>();
 
-        private static final long LASTS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+        /** Submits the proposal of a follower, which then gets the entry and its commit without delay. */
+        Submitted whileProposing(String follower, Supplier<Submitted> submit) {
+            forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex()));
+            Submitted submitted = submit.get();
+            // Another entry may have come between.
+            forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex() - 1));
+            return submitted;
+        }
 
-        private final Set<LogAppender> appenders = ConcurrentHashMap.newKeySet();
-        private volatile long notedAt = System.nanoTime();
+        /** A follower answers a read once it has applied an entry. */
+        void reads(String follower, long index) {
+            forEach(follower, appender -> appender.await(index));
+        }
 
-        /** A follower has asked for a write or a read. */
-        void note() {
-            boolean begins = !exists();
-            notedAt = System.nanoTime();
-            if (begins) {
-                appenders.forEach(LogAppender::notifyLogAppender);
+        /** An older release does not say who it is, so all followers count then. */
+        private void forEach(String follower, Consumer<Appender> action) {
+            for (Appender appender : appenders) {
+                if (follower.isEmpty()
+                        || follower.equals(appender.getFollowerId().toString())) {
+                    action.accept(appender);
+                }
             }
         }
 
@@ -87,15 +107,12 @@ public final class CommitPushRpc implements RpcType {
         List<FollowerInfo> followers() {
             return appenders.stream().map(LogAppender::getFollower).toList();
         }
-
-        private boolean exists() {
-            return System.nanoTime() - notedAt < LASTS_NANOS;
-        }
     }
 
     /** The demand of each shard. */
     static final class Demands {
         private static final String KEY = "blockdb.demands";
+        private static final String CHANNELS = "blockdb.channels";
 
         private final Map<Integer, Demand> byShard = new ConcurrentHashMap<>();
 
@@ -104,9 +121,10 @@ public final class CommitPushRpc implements RpcType {
         }
 
         /** Parameters for a server of Ratis that follows these demands. */
-        Parameters asParameters() {
+        Parameters asParameters(Channels channels) {
             Parameters parameters = new Parameters();
             parameters.put(KEY, this, Demands.class);
+            parameters.put(CHANNELS, channels, Channels.class);
             return parameters;
         }
     }
@@ -134,10 +152,12 @@ public final class CommitPushRpc implements RpcType {
     private static final class Appender extends GrpcLogAppender {
 
         private static final long ANNOUNCE_MILLIS = 20;
+        private static final long SPARE_MILLIS = 10;
         private static final long FETCHING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
         private final KeptSignal signal = new KeptSignal();
         private final Demand demand;
+        private final Lane lane;
 
         /** Whether the follower was last asked to fetch blocks. Only the sending thread uses it. */
         private boolean fetching;
@@ -145,24 +165,88 @@ public final class CommitPushRpc implements RpcType {
         private final long heartbeatMillis;
 
         /** The newest commit that was announced to the follower. */
-        private volatile long announced = -1;
+        private final AtomicLong announced = new AtomicLong(-1);
 
-        Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower, Demand demand) {
+        /** The newest entry whose commit a client of the follower waits for. */
+        private final AtomicLong awaited = new AtomicLong(-1);
+
+        /** Whether the sending thread may sleep until the next heartbeat. */
+        private volatile boolean resting;
+
+        Appender(
+                RaftServer.Division server,
+                LeaderState state,
+                FollowerInfo follower,
+                Channels channels,
+                Demand demand) {
             super(server, state, follower);
             this.demand = demand;
+            this.lane = new Lane(this, channels);
             heartbeatMillis =
                     Long.parseLong(server.getRaftServer().getProperties().get(RaftSettings.HEARTBEAT));
         }
 
-        /** Whether the follower has all entries and does not know yet that the last ones are committed. */
+        void await(long index) {
+            if (awaited.getAndAccumulate(index, Math::max) < index
+                    && index < getRaftLog().getNextIndex()) {
+                notifyLogAppender();
+            }
+        }
+
+        private boolean isAwaited() {
+            return awaited.get() > announced.get();
+        }
+
+        private long silenceMillis() {
+            return getFollower().getLastRpcSendTime().elapsedTimeMs();
+        }
+
+        /** Whether the follower should now be told of a commit if no entry goes to it. */
         private boolean owesCommit() {
-            long committed = getRaftLog().getLastCommittedIndex();
-            return committed > announced
-                    && (demand.exists() || getFollower().getLastRpcSendTime().elapsedTimeMs() >= ANNOUNCE_MILLIS)
+            long committed =
+                    Math.min(getRaftLog().getLastCommittedIndex(), getFollower().getMatchIndex());
+            return committed > announced.get()
+                    && ((isAwaited() && committed >= awaited.get()) || silenceMillis() >= ANNOUNCE_MILLIS)
                     && committed > getFollower().getCommitIndex()
-                    && getFollower().getMatchIndex() >= committed
-                    && !hasPendingDataRequests()
-                    && !hasAppendEntries();
+                    && !hasPendingDataRequests();
+        }
+
+        /** Whether new entries may wait, because enough other followers get them. A wrong answer only delays a commit. */
+        private boolean isSpare() {
+            if (awaited.get() > getFollower().getMatchIndex() || silenceMillis() >= SPARE_MILLIS) {
+                return false;
+            }
+            int others = 0;
+            int before = 0;
+            for (Appender other : demand.appenders) {
+                if (other != this) {
+                    others++;
+                    before += other.goesBefore(getFollower()) ? 1 : 0;
+                }
+            }
+            return before > others / 2;
+        }
+
+        /** Whether this follower gets entries anyway, has confirmed more than another one, or has done so sooner. */
+        private boolean goesBefore(FollowerInfo other) {
+            FollowerInfo own = getFollower();
+            long lead = own.getMatchIndex() - other.getMatchIndex();
+            return lead > 0
+                    || (lead == 0 && own.getLastRpcResponseTime().compareTo(other.getLastRpcResponseTime()) < 0)
+                    || awaited.get() > getRaftLog().getLastCommittedIndex();
+        }
+
+        /** Sends what is due through the lane, if that is free. */
+        private void useLane() {
+            boolean entries = super.hasAppendEntries() && !isSpare();
+            if (entries || owesCommit()) {
+                announced.accumulateAndGet(lane.send(entries), Math::max);
+            }
+        }
+
+        @Override
+        public boolean hasAppendEntries() {
+            return super.hasAppendEntries() && !lane.isInCharge();
         }
 
         @Override
@@ -172,6 +256,7 @@ public final class CommitPushRpc implements RpcType {
                 super.run();
             } finally {
                 demand.appenders.remove(this);
+                lane.close("the appender has stopped");
             }
         }
 
@@ -183,15 +268,36 @@ public final class CommitPushRpc implements RpcType {
         /** Ratis calls this several times for each entry. Waking the thread each time would cost more than sending. */
         @Override
         public void notifyLogAppender() {
-            if (!hasPendingDataRequests() && isRunning() && shouldSendAppendEntries()) {
+            if (hasPendingDataRequests() || !isRunning()) {
+                return;
+            }
+            useLane();
+            if ((resting && isBehind()) || shouldSendAppendEntries()) {
+                resting = false;
                 signal.signal();
             }
         }
 
+        /** Whether something becomes due soon: entries that the lane holds back, or the announcement of a commit. */
+        private boolean isBehind() {
+            long next = lane.isInCharge()
+                    ? getRaftLog().getNextIndex()
+                    : getFollower().getNextIndex();
+            return announced.get() < next - 1;
+        }
+
+        /** The sending thread calls this before each sleep. */
         @Override
         public long getWaitTimeMs() {
+            lane.upkeep();
+            useLane();
             long wait = super.getWaitTimeMs();
-            return announced < getFollower().getNextIndex() - 1 ? Math.min(wait, ANNOUNCE_MILLIS) : wait;
+            resting = true;
+            if (!isBehind()) {
+                return wait;
+            }
+            resting = false;
+            return Math.min(wait, SPARE_MILLIS);
         }
 
         @Override
@@ -210,7 +316,7 @@ public final class CommitPushRpc implements RpcType {
 
         @Override
         public long getHeartbeatWaitTimeMs() {
-            if (owesCommit()) {
+            if (owesCommit() && !super.hasAppendEntries() && !lane.isInCharge()) {
                 return 0;
             }
             long silence = Math.min(
@@ -232,12 +338,13 @@ public final class CommitPushRpc implements RpcType {
             if (getLeaderState().isFollowerBootstrapping(getFollower())) {
                 getLeaderState().onFollowerSuccessAppendEntries(getFollower());
             }
-            if (heartbeat && getHeartbeatWaitTimeMs() > 0) {
+            boolean empty = heartbeat || !lane.leaveToRatis();
+            if (empty && getHeartbeatWaitTimeMs() > 0) {
                 return null;
             }
-            AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
+            AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, empty);
             if (request != null && (request.getEntriesCount() > 0 || request.hasPreviousLog())) {
-                announced = Math.max(announced, request.getLeaderCommit());
+                announced.accumulateAndGet(request.getLeaderCommit(), Math::max);
             }
             return request;
         }

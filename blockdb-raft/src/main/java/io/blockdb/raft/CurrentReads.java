@@ -6,13 +6,19 @@ import io.blockdb.service.Task;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets reads wait until this member has applied everything that was committed before them.
@@ -25,6 +31,9 @@ import org.apache.ratis.server.RaftServer;
 final class CurrentReads {
 
     private static final long IDLE_MILLIS = 10_000;
+    private static final long SLOW_MILLIS = 10;
+    private static final Executor SOON =
+            CompletableFuture.delayedExecutor(SLOW_MILLIS, TimeUnit.MILLISECONDS, Runnable::run);
 
     private final Group group;
     private final Channels channels;
@@ -36,6 +45,14 @@ final class CurrentReads {
     private volatile long applied = -1;
 
     private final Queue<Waiting> waiting = new ConcurrentLinkedQueue<>();
+
+    /** The newest round that has asked other members. */
+    private volatile @Nullable Round newest;
+
+    private final AtomicBoolean watching = new AtomicBoolean();
+
+    /** The members whose answers were enough for the last round. The others are asked only if these are slow. */
+    private volatile Set<RaftPeerId> quickest = Set.of();
 
     private record Waiting(long index, CompletableFuture<Void> reached) {}
 
@@ -96,18 +113,72 @@ final class CurrentReads {
         if (leader == null || !settled) {
             return proposer.proposeNothing();
         }
-        CompletableFuture<Void> reached = new CompletableFuture<>();
-        CompletableFuture<?> unused = ReadIndex.ask(own, peers, leader, peer -> MemberService.logState(channels, peer))
-                .whenComplete((index, failure) -> {
-                    if (failure != null) {
-                        reached.completeExceptionally(failure);
-                        return;
-                    }
-                    waiting.add(new Waiting(index, reached));
-                    wake();
-                });
-        return reached.orTimeout(patienceMillis, TimeUnit.MILLISECONDS)
-                .exceptionallyCompose(failure -> proposer.proposeNothing());
+        Round round = new Round(leader);
+        newest = round;
+        CompletableFuture<?> unused =
+                ReadIndex.ask(own, peers, leader, round::ask).whenComplete(round::found);
+        watch();
+        return round.reached.exceptionallyCompose(failure -> proposer.proposeNothing());
+    }
+
+    /** One question for the index that reads must wait for. */
+    private final class Round {
+        final CompletableFuture<Void> reached = new CompletableFuture<>();
+        private final RaftPeerId leader;
+        private final long begunAt = System.nanoTime();
+        private final Set<RaftPeerId> first = quickest;
+        private final Set<RaftPeerId> answered = ConcurrentHashMap.newKeySet();
+        private final CompletableFuture<Void> slow = new CompletableFuture<>();
+        private volatile boolean found;
+
+        Round(RaftPeerId leader) {
+            this.leader = leader;
+        }
+
+        CompletableFuture<LogState> ask(RaftPeer member) {
+            RaftPeerId id = member.getId();
+            CompletableFuture<LogState> answer = first.isEmpty() || first.contains(id) || id.equals(leader)
+                    ? MemberService.logState(channels, member)
+                    : slow.thenCompose(now -> MemberService.logState(channels, member));
+            return answer.thenApply(state -> {
+                answered.add(id);
+                return state;
+            });
+        }
+
+        void found(Long index, @Nullable Throwable failure) {
+            found = true;
+            if (failure != null) {
+                reached.completeExceptionally(failure);
+                return;
+            }
+            quickest = Set.copyOf(answered);
+            waiting.add(new Waiting(index, reached));
+            wake();
+        }
+
+        void look() {
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunAt);
+            if (millis >= patienceMillis) {
+                reached.completeExceptionally(new TimeoutException());
+            } else if (millis >= SLOW_MILLIS && !found) {
+                slow.complete(null);
+            }
+        }
+    }
+
+    /** One timer serves many rounds. A timer for each would wake another thread each time. */
+    private void watch() {
+        if (watching.compareAndSet(false, true)) {
+            SOON.execute(() -> {
+                watching.set(false);
+                Round round = newest;
+                if (round != null && !round.reached.isDone()) {
+                    watch();
+                    round.look();
+                }
+            });
+        }
     }
 
     /** The failure of an empty proposal speaks of a write, which the reader has not made. */

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a member answers to the others.
@@ -96,17 +97,17 @@ final class MemberAnswers implements MemberService.Handler {
     }
 
     @Override
-    public Submitted propose(byte[] proposal) {
-        demand.note();
-        return member.submit(proposal);
+    public Submitted propose(String caller, byte[] proposal) {
+        return demand.whileProposing(caller, () -> member.submit(proposal));
     }
 
     @Override
-    public LogState logState(boolean forRead) {
-        if (forRead) {
-            demand.note();
+    public LogState logState(@Nullable String reader) {
+        LogState state = LogState.of(member.group().division());
+        if (reader != null) {
+            demand.reads(reader, state.committed());
         }
-        return LogState.of(member.group().division());
+        return state;
     }
 
     @Override

@@ -13,6 +13,7 @@ import io.blockdb.raft.calls.Rpc;
 import io.blockdb.raft.calls.ShardHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -44,7 +45,12 @@ final class MemberService {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberService.class);
     private static final long FULL_WAIT_NANOS = 1_000_000;
+
+    /** Blocks that may wait for the connection. With gRPC's 32 KB, the next block is read only after the last one has left. */
+    private static final int SEND_AHEAD_BYTES = 4 << 20;
+
     private static final byte[] NOTHING = {};
+    private static final byte[] UNKNOWN = Submitted.UNKNOWN.name().getBytes(UTF_8);
 
     private static final MethodDescriptor<byte[], byte[]> INFO = Rpc.method(Rpc.MEMBER, Rpc.INFO, MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> PROPOSE =
@@ -81,11 +87,15 @@ final class MemberService {
         /** As {@link MemberKeys#held}. */
         List<String> keys() throws IOException;
 
-        /** Submits a proposal to Raft, if this member leads. */
-        Submitted propose(byte[] proposal);
+        /**
+         * Submits a proposal to Raft, if this member leads.
+         *
+         * @param caller the id in Raft of the member that waits for the commit; empty if it is not known
+         */
+        Submitted propose(String caller, byte[] proposal);
 
-        /** @param forRead whether a client of the member that asks waits for the next commit */
-        LogState logState(boolean forRead);
+        /** @param reader as the caller of {@link #propose}; null if no client waits for a commit */
+        LogState logState(@Nullable String reader);
 
         /** Adds or removes a member, if this member leads; returns when the change is committed. */
         void change(MembershipChange change) throws IOException;
@@ -149,13 +159,16 @@ final class MemberService {
                 .addMethod(
                         PROPOSE,
                         Line.answering(
-                                request -> handler.propose(request).name().getBytes(UTF_8)))
+                                (caller, request) ->
+                                        handler.propose(caller, request).name().getBytes(UTF_8),
+                                answer -> Arrays.equals(answer, UNKNOWN)))
                 .addMethod(
                         LOG_STATE,
-                        Line.answering(request -> handler.logState(true).encode()))
+                        Line.answering(
+                                (caller, request) -> handler.logState(caller).encode(), answer -> false))
                 .addMethod(
                         LOG_END,
-                        unary(workers, request -> handler.logState(false).encode()))
+                        unary(workers, request -> handler.logState(null).encode()))
                 .addMethod(CHANGE, unary(workers, request -> {
                     handler.change(MembershipChange.decode(request));
                     return NOTHING;
@@ -197,6 +210,7 @@ final class MemberService {
                     ServerCallStreamObserver<byte[]> out = (ServerCallStreamObserver<byte[]>) answer;
                     // Without a handler of its own, a cancelled call throws out of onNext.
                     out.setOnCancelHandler(() -> LOG.debug("a member does not want the rest of the blocks"));
+                    out.setOnReadyThreshold(SEND_AHEAD_BYTES);
                     workers.execute(() -> sendBlocks(handler, request, out));
                 }))
                 .build();

@@ -1,30 +1,91 @@
 package io.blockdb.raft;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-/** The threads of a member, besides those of Ratis. */
+/**
+ * The background work of one replica, besides that of Ratis. All replicas of a server use the same threads.
+ *
+ * <p>Threading: any thread.
+ */
 final class MemberThreads {
     private static final Logger LOG = LoggerFactory.getLogger(MemberThreads.class);
     private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Runs what is due at a time, and must not wait. */
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "blockdb-member"));
+    /** A shard whose round takes longer, such as one without a leader, does not hold up the others. */
+    private static final long TURN_MILLIS = 20;
+
+    private static final long TURN_WAIT_MILLIS = 50;
 
     /** Runs what may take long. */
-    final ExecutorService workers = Executors.newCachedThreadPool(task -> daemon(task, "blockdb-member-work"));
+    final Executor workers = this::work;
 
-    /** Reads and hashes proposals before they are applied. */
-    final ExecutorService decoders = Executors.newFixedThreadPool(
-            Math.min(4, Runtime.getRuntime().availableProcessors()), task -> daemon(task, "blockdb-proposals"));
+    private final Shared shared;
+
+    @GuardedBy("this")
+    private final List<Future<?>> repeated = new ArrayList<>();
+
+    /** The threads that work for this replica now. */
+    @GuardedBy("this")
+    private final Set<Thread> working = new HashSet<>();
+
+    /** Also counts the tasks whose thread has not begun yet. */
+    @GuardedBy("this")
+    private int unfinished;
+
+    private volatile boolean stopped;
+
+    /** The threads of a server. */
+    static final class Shared {
+        private static final int CORES = Runtime.getRuntime().availableProcessors();
+
+        /** Reads and hashes proposals before they are applied. */
+        final ExecutorService decoders =
+                Executors.newFixedThreadPool(Math.min(4, CORES), task -> daemon(task, "blockdb-proposals"));
+
+        /** Runs what is due at a time, and must not wait. */
+        private final ScheduledExecutorService timer =
+                Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "blockdb-member"));
+
+        private final ExecutorService workers =
+                Executors.newCachedThreadPool(task -> daemon(task, "blockdb-member-work"));
+
+        /** Null if there is a turn for each shard. */
+        private final @Nullable Semaphore turns;
+
+        Shared(int shards) {
+            int count = Math.max(1, CORES / 2);
+            turns = shards > count ? new Semaphore(count, true) : null;
+        }
+
+        /** Called after the replicas have stopped. */
+        void stop() {
+            workers.shutdownNow();
+            timer.shutdownNow();
+            decoders.shutdown();
+        }
+    }
+
+    MemberThreads(Shared shared) {
+        this.shared = shared;
+    }
 
     static Thread daemon(Runnable task, String name) {
         Thread thread = new Thread(task, name);
@@ -32,9 +93,52 @@ final class MemberThreads {
         return thread;
     }
 
+    /**
+     * Waits until this shard may begin a round of Raft, and returns what ends its turn. More rounds at once than the
+     * processors can serve would only make the groups smaller, and each round costs as much as many writes.
+     */
+    Runnable awaitTurn() {
+        Semaphore turns = shared.turns;
+        try {
+            if (turns != null && turns.tryAcquire(TURN_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {
+                CompletableFuture<Boolean> ended = new CompletableFuture<>();
+                CompletableFuture<?> unused = ended.completeOnTimeout(true, TURN_MILLIS, TimeUnit.MILLISECONDS)
+                        .thenRun(turns::release);
+                return () -> ended.complete(true);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return () -> {};
+    }
+
+    private synchronized void work(Runnable task) {
+        if (stopped) {
+            throw new RejectedExecutionException("this replica has stopped");
+        }
+        shared.workers.execute(() -> {
+            synchronized (this) {
+                working.add(Thread.currentThread());
+                if (stopped) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+            try {
+                task.run();
+            } finally {
+                synchronized (this) {
+                    working.remove(Thread.currentThread());
+                    unfinished--;
+                    notifyAll();
+                }
+            }
+        });
+        unfinished++;
+    }
+
     /** Repeats a task that never waits. */
-    void every(long millis, Runnable task) {
-        Future<?> unused = timer.scheduleWithFixedDelay(() -> run(task), millis, millis, TimeUnit.MILLISECONDS);
+    synchronized void every(long millis, Runnable task) {
+        repeated.add(shared.timer.scheduleWithFixedDelay(() -> run(task), millis, millis, TimeUnit.MILLISECONDS));
     }
 
     /** Repeats a task that may wait. A turn is left out while the one before still runs. */
@@ -57,32 +161,29 @@ final class MemberThreads {
         try {
             task.run();
         } catch (RuntimeException e) {
-            LOG.atLevel(workers.isShutdown() ? Level.DEBUG : Level.WARN)
-                    .setCause(e)
-                    .log("upkeep of the member failed");
+            LOG.atLevel(stopped ? Level.DEBUG : Level.WARN).setCause(e).log("upkeep of the member failed");
         }
     }
 
     /** Starts nothing new, and interrupts what waits. */
-    void stop() {
-        workers.shutdownNow();
-        timer.shutdownNow();
-        decoders.shutdown();
+    synchronized void stop() {
+        stopped = true;
+        repeated.forEach(task -> task.cancel(false));
+        working.forEach(Thread::interrupt);
     }
 
     /** A worker may be creating this member's ledger or group, and must not go on after the database is closed. */
-    void awaitWorkers() {
+    synchronized void awaitWorkers() {
         boolean interrupted = false;
-        boolean ended = false;
         long end = System.nanoTime() + STOP_NANOS;
-        for (long left; !ended && (left = end - System.nanoTime()) > 0; ) {
+        for (long left; unfinished > 0 && (left = end - System.nanoTime()) > 0; ) {
             try {
-                ended = workers.awaitTermination(left, TimeUnit.NANOSECONDS);
+                TimeUnit.NANOSECONDS.timedWait(this, left);
             } catch (InterruptedException e) {
                 interrupted = true;
             }
         }
-        if (!ended) {
+        if (unfinished > 0) {
             LOG.warn("this member is closed while its background work still runs");
         }
         if (interrupted) {

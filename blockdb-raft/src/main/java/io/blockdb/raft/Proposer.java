@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
@@ -52,7 +51,7 @@ final class Proposer implements Replication {
     private final Submitter submitter;
     private final RulesGate gate;
     private final Agreement agreement;
-    private final Executor workers;
+    private final MemberThreads threads;
     private final long process = ThreadLocalRandom.current().nextLong();
     private final AtomicLong numbers = new AtomicLong();
     private final Map<Long, Pending> pending = new ConcurrentHashMap<>();
@@ -61,6 +60,12 @@ final class Proposer implements Replication {
      * than a write, so few large groups are faster than many small ones that overlap.
      */
     private final Semaphore room = new Semaphore(1);
+
+    /** Whether the last group had several batches. A writer that is alone never waits for a turn. */
+    private volatile boolean crowded;
+
+    /** Ends this shard's last {@link MemberThreads#awaitTurn turn}. */
+    private volatile Runnable turn = () -> {};
 
     /** The newest term of which an entry was applied here. */
     private volatile long termReached;
@@ -101,13 +106,13 @@ final class Proposer implements Replication {
             Submitter submitter,
             RulesGate gate,
             Agreement agreement,
-            Executor workers) {
+            MemberThreads threads) {
         this.group = group;
         this.channels = channels;
         this.submitter = submitter;
         this.gate = gate;
         this.agreement = agreement;
-        this.workers = workers;
+        this.threads = threads;
     }
 
     /** Only one thread hands over groups, so the room that it has seen is still there when it does. */
@@ -115,6 +120,9 @@ final class Proposer implements Replication {
     public void awaitRoom() {
         room.acquireUninterruptibly();
         room.release();
+        if (crowded) {
+            turn = threads.awaitTurn();
+        }
     }
 
     @Override
@@ -126,8 +134,13 @@ final class Proposer implements Replication {
             return CompletableFuture.failedFuture(e);
         }
         room.acquireUninterruptibly();
+        crowded = batches.size() > 1;
+        Runnable endTurn = turn;
         return propose(understood)
-                .whenComplete((applied, failure) -> room.release())
+                .whenComplete((applied, failure) -> {
+                    endTurn.run();
+                    room.release();
+                })
                 .thenApply(Applied::outcomes);
     }
 
@@ -227,7 +240,7 @@ final class Proposer implements Replication {
 
     private void runSoon(Runnable task) {
         try {
-            workers.execute(task);
+            threads.workers.execute(task);
         } catch (RejectedExecutionException stopped) {
             task.run(); // Answers that this server is stopping.
         }

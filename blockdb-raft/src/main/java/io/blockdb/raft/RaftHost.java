@@ -2,6 +2,7 @@ package io.blockdb.raft;
 
 import io.blockdb.db.BlockDb;
 import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.EventLoops;
 import io.blockdb.raft.calls.Identity;
 import io.blockdb.raft.calls.MemberCredentials;
 import io.blockdb.raft.calls.MemberTls;
@@ -48,6 +49,7 @@ final class RaftHost {
     final ShardSettings settings;
     final Channels channels;
     final Releases releases;
+    final MemberThreads.Shared threads;
     final CommitPushRpc.Demands demands = new CommitPushRpc.Demands();
 
     /** {@code raft/} in the data directory. */
@@ -55,6 +57,7 @@ final class RaftHost {
 
     private final Path groups;
     private final @Nullable GrpcTlsConfig tls;
+    private final EventLoops loops;
     private final Map<Integer, RaftMember> members = new ConcurrentHashMap<>();
     private final Map<Integer, ServerServiceDefinition> services = new ConcurrentHashMap<>();
     private volatile @Nullable Incarnation incarnation;
@@ -68,9 +71,11 @@ final class RaftHost {
         ExitUtils.disableSystemExit();
         this.config = config;
         this.settings = settings;
+        this.threads = new MemberThreads.Shared(settings.shards());
         MemberCredentials credentials = config.credentials();
         this.tls = credentials == null ? null : MemberTls.of(credentials);
         this.channels = new Channels(tls, this::identity);
+        this.loops = new EventLoops("blockdb-net-in");
         this.directory = config.directory().resolve("raft");
         this.groups = directory.resolve("groups");
         this.releases = new Releases(directory);
@@ -198,10 +203,11 @@ final class RaftHost {
 
     /** Opens the port, and starts all replicas. */
     void start(List<ServerServiceDefinition> moreServices) throws IOException {
-        Parameters parameters = demands.asParameters();
+        Parameters parameters = demands.asParameters(channels);
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
-                (builder, types) -> builder.addService(ShardHeader.dispatching(services))
+                (builder, types) -> loops.serve(builder)
+                        .addService(ShardHeader.dispatching(services))
                         .addServices(moreServices)
                         .permitKeepAliveTime(Channels.SILENCE_SECONDS / 2, TimeUnit.SECONDS)
                         .keepAliveTime(Channels.SILENCE_SECONDS, TimeUnit.SECONDS)
@@ -255,7 +261,9 @@ final class RaftHost {
             }
         } finally {
             channels.close();
+            loops.close();
             members.values().forEach(RaftMember::stopThreads);
+            threads.stop();
             closeDatabases(members.values().iterator());
         }
     }

@@ -67,13 +67,14 @@ public final class RaftMember implements AutoCloseable {
     private final Erasures erasures;
     private final Questions questions;
     private final MemberAnswers answers;
-    private final MemberThreads threads = new MemberThreads();
+    private final MemberThreads threads;
 
     private volatile BlockDb database;
     private volatile @Nullable LedgerStateMachine stateMachine;
 
     /** @param founder prepares the ledger before this member forms a new cluster */
     RaftMember(RaftHost host, int shard, MemberConfig config, Founder founder) throws IOException {
+        this.threads = new MemberThreads(host.threads);
         Executor workers = threads.workers;
         this.host = host;
         this.config = config;
@@ -87,7 +88,7 @@ public final class RaftMember implements AutoCloseable {
         this.agreement = new Agreement(group, channels, roster, workers, this::engine, this::applied, this::outvoted);
         this.gate = new RulesGate(
                 group, demand, roster, host.releases, () -> shard == 0 || host.isUpgraded(), this::openDatabase);
-        this.proposer = new Proposer(group, channels, this::submit, gate, agreement, workers);
+        this.proposer = new Proposer(group, channels, this::submit, gate, agreement, threads);
         this.reads = new CurrentReads(group, channels, proposer, config.times().election());
         this.keys =
                 new MemberKeys(group, channels, roster, this::openDatabase, KeyFiles.in(config.directory(), options));
@@ -190,7 +191,7 @@ public final class RaftMember implements AutoCloseable {
                 database.engine(),
                 options.environment().clock(),
                 directory,
-                threads.decoders,
+                host.threads.decoders,
                 new Applying(proposer, reads, agreement, refill, faults),
                 refill.isUnfinished());
         stateMachine = machine;

@@ -6,9 +6,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ClientInterceptors;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.Context;
@@ -36,6 +41,7 @@ public final class Channels implements AutoCloseable {
 
     private final Map<String, ManagedChannel> channels;
     private final Map<LineKey, Line> lines = new ConcurrentHashMap<>();
+    private final EventLoops loops;
     private final @Nullable SslContext tls;
     private final IntFunction<Identity> identities;
     private final int shard;
@@ -49,6 +55,7 @@ public final class Channels implements AutoCloseable {
     public Channels(@Nullable GrpcTlsConfig tls, IntFunction<Identity> identities) {
         this.tls = tls == null ? null : GrpcUtil.buildSslContextForClient(tls);
         this.channels = new ConcurrentHashMap<>();
+        this.loops = new EventLoops("blockdb-net-out");
         this.identities = identities;
         this.shard = 0;
     }
@@ -57,6 +64,7 @@ public final class Channels implements AutoCloseable {
     public Channels(Channels shared, int shard) {
         this.tls = shared.tls;
         this.channels = shared.channels;
+        this.loops = shared.loops;
         this.identities = shared.identities;
         this.shard = shard;
     }
@@ -85,14 +93,31 @@ public final class Channels implements AutoCloseable {
 
     /** @param peerId the member's id in Raft; empty if it is not known */
     public Channel to(String address, String peerId) {
+        Metadata headers = identities.apply(shard).headersFor(peerId);
+        ShardHeader.name(headers, shard);
+        return to(address, headers);
+    }
+
+    private Channel to(String address, Metadata headers) {
         ManagedChannel channel = channels.computeIfAbsent(address, this::open);
-        if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+        if (loops.isClosed()) {
+            channel.shutdownNow();
+        } else if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
             // By itself it would wait for up to two minutes, also for a member that has just returned.
             channel.resetConnectBackoff();
         }
-        Metadata headers = identities.apply(shard).headersFor(peerId);
-        ShardHeader.name(headers, shard);
         return ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
+
+    /**
+     * A call of Raft that the threads of the connection handle on both sides. Each message names its receiver, so the
+     * call does not. Looking up the identity would take a lock that Ratis holds while it closes.
+     */
+    public ClientCall<AppendEntriesRequestProto, AppendEntriesReplyProto> appendEntries(RaftPeer follower) {
+        return to(follower.getAddress(), Identity.UNKNOWN.headersFor(""))
+                .newCall(
+                        RaftServerProtocolServiceGrpc.getAppendEntriesMethod(),
+                        CallOptions.DEFAULT.withExecutor(Runnable::run));
     }
 
     /** The open line to a member for one kind of request. */
@@ -115,7 +140,7 @@ public final class Channels implements AutoCloseable {
     }
 
     private ManagedChannel open(String address) {
-        NettyChannelBuilder builder = NettyChannelBuilder.forTarget(address)
+        NettyChannelBuilder builder = loops.serve(NettyChannelBuilder.forTarget(address))
                 .proxyDetector(unused -> null)
                 .disableRetry()
                 .keepAliveTime(SILENCE_SECONDS, TimeUnit.SECONDS)
@@ -131,5 +156,6 @@ public final class Channels implements AutoCloseable {
     @Override
     public void close() {
         channels.values().forEach(ManagedChannel::shutdownNow);
+        loops.close();
     }
 }

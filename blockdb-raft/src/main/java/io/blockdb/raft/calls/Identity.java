@@ -21,6 +21,9 @@ public record Identity(String cluster, String ledger, String member) {
     private static final Metadata.Key<String> LEDGER = key("blockdb-ledger");
     private static final Metadata.Key<String> MEMBER = key("blockdb-member");
 
+    /** The id in Raft of the member that calls. An older release does not send it. */
+    static final Metadata.Key<String> CALLER = key("blockdb-caller");
+
     private static Metadata.Key<String> key(String name) {
         return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
@@ -38,6 +41,7 @@ public record Identity(String cluster, String ledger, String member) {
         headers.put(CLUSTER, cluster);
         headers.put(LEDGER, ledger);
         headers.put(MEMBER, otherMember);
+        headers.put(CALLER, member);
         return headers;
     }
 

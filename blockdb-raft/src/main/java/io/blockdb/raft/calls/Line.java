@@ -1,11 +1,16 @@
 package io.blockdb.raft.calls;
 
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.UnaryOperator;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
@@ -26,6 +31,8 @@ public final class Line {
 
     /** A line whose oldest request has waited this long is given up, so that its requests do not pile up. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final Executor LATER = CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
 
     private final ClientCall<byte[], byte[]> call;
     private final Queue<Request> unanswered = new ConcurrentLinkedQueue<>();
@@ -97,15 +104,39 @@ public final class Line {
         }
     }
 
-    /** The other end of lines: answers each request before it takes the next one. */
-    public static ServerCallHandler<byte[], byte[]> answering(UnaryOperator<byte[]> answers) {
+    /**
+     * The other end of lines: answers each request before it takes the next one, in the thread of the connection.
+     *
+     * @param answers gets the caller's id in Raft, which is empty for an older release, and the request
+     * @param needless whether nobody waits for an answer. Such answers are sent together, a moment later
+     */
+    public static ServerCallHandler<byte[], byte[]> answering(
+            BiFunction<String, byte[], byte[]> answers, Predicate<byte[]> needless) {
         return (call, headers) -> {
+            String caller = Objects.toString(headers.get(Identity.CALLER), "");
             call.sendHeaders(new Metadata());
             call.request(Integer.MAX_VALUE);
             return new ServerCall.Listener<>() {
+                private final List<byte[]> owed = new ArrayList<>();
+
                 @Override
                 public void onMessage(byte[] request) {
-                    call.sendMessage(answers.apply(request));
+                    byte[] answer = answers.apply(caller, request);
+                    synchronized (call) {
+                        owed.add(answer);
+                        if (!needless.test(answer)) {
+                            sendOwed();
+                        } else if (owed.size() == 1) {
+                            LATER.execute(this::sendOwed);
+                        }
+                    }
+                }
+
+                private void sendOwed() {
+                    synchronized (call) {
+                        owed.forEach(call::sendMessage);
+                        owed.clear();
+                    }
                 }
             };
         };

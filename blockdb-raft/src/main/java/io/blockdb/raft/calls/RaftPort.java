@@ -6,9 +6,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Arrays;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -17,20 +19,36 @@ import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor.MethodType;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
 
 /** Who may do what on the port for the other members. */
 public final class RaftPort {
     /** The answer to a call that is meant for another server. The call has had no effect. */
     static final Status STRANGER = Status.NOT_FOUND;
 
+    /** The call id of a message of Raft whose sender needs no answer, unless it fails. */
+    public static final long NO_ANSWER = Long.MAX_VALUE;
+
     private RaftPort() {}
+
+    /**
+     * Lines and lanes are answered in the thread of their connection. Returns null for all other calls, which may wait and
+     * get a thread of gRPC.
+     */
+    static @Nullable Executor executorOf(ServerCall<?, ?> call, Metadata headers) {
+        boolean direct = call.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING
+                && headers.containsKey(Identity.CALLER);
+        return direct ? Runnable::run : null;
+    }
 
     /**
      * Fails if the port must not or cannot be opened.
@@ -78,7 +96,13 @@ public final class RaftPort {
                 if (RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(service)) {
                     ByteString self =
                             ByteString.copyFromUtf8(identities.apply(0).member());
-                    return new RaftCall<>(call, next.startCall(call, headers), self, closing, away, callBroke);
+                    return new RaftCall<>(
+                            call,
+                            next.startCall(withoutNeedlessAnswers(call), headers),
+                            self,
+                            closing,
+                            away,
+                            callBroke);
                 }
                 if (!Rpc.MEMBER.equals(service) && !Calls.NAME.equals(service)) {
                     return refuse(call, Status.PERMISSION_DENIED, "this port serves the members of the cluster only");
@@ -87,6 +111,19 @@ public final class RaftPort {
                         ? ""
                         : identities.apply(ShardHeader.of(headers)).difference(Identity.of(headers));
                 return difference.isEmpty() ? next.startCall(call, headers) : refuse(call, STRANGER, difference);
+            }
+        };
+    }
+
+    private static <Q, A> ServerCall<Q, A> withoutNeedlessAnswers(ServerCall<Q, A> call) {
+        return new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void sendMessage(A answer) {
+                if (!(answer instanceof AppendEntriesReplyProto reply
+                        && reply.getServerReply().getCallId() == NO_ANSWER
+                        && reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS)) {
+                    super.sendMessage(answer);
+                }
             }
         };
     }

@@ -70,6 +70,8 @@ public final class ShardHeader {
     }
 
     private static void refuse(ServerCall<?, ?> call, int shard) {
-        call.close(Status.ABORTED.withDescription(NOT_HELD + shard), new Metadata());
+        synchronized (call) { // A line may be sending its late answers.
+            call.close(Status.ABORTED.withDescription(NOT_HELD + shard), new Metadata());
+        }
     }
 }

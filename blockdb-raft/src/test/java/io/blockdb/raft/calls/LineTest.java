@@ -1,0 +1,49 @@
+package io.blockdb.raft.calls;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor.MethodType;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class LineTest {
+    private static final MethodDescriptor<byte[], byte[]> ECHO = Rpc.method("test", "Echo", MethodType.BIDI_STREAMING);
+    private static final byte[] NEEDLESS = {0};
+    private static final byte[] NEEDED = {1};
+
+    @Test
+    void needlessAnswersComeLaterAndKeepTheirOrder() throws IOException {
+        ServerServiceDefinition echo = ServerServiceDefinition.builder("test")
+                .addMethod(ECHO, Line.answering((caller, request) -> request, answer -> answer[0] == 0))
+                .build();
+        try (EventLoops loops = new EventLoops("test");
+                Channels channels = new Channels(null, shard -> Identity.UNKNOWN)) {
+            Server server = loops.serve(NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)))
+                    .addService(echo)
+                    .build()
+                    .start();
+            try {
+                String address = "127.0.0.1:" + server.getPort();
+                Line line = channels.line(
+                        RaftPeer.newBuilder().setId("a").setAddress(address).build(), ECHO);
+                CompletableFuture<byte[]> first = line.ask(NEEDLESS);
+
+                assertArrayEquals(NEEDED, line.ask(NEEDED).join());
+                assertTrue(first.isDone());
+                assertArrayEquals(NEEDLESS, line.ask(NEEDLESS).join());
+            } finally {
+                server.shutdownNow();
+            }
+        }
+    }
+}

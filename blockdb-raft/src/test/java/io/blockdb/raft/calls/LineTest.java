@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftPeer;
@@ -28,7 +29,8 @@ class LineTest {
                 .build();
         try (EventLoops loops = new EventLoops("test");
                 Channels channels = new Channels(null, shard -> Identity.UNKNOWN)) {
-            Server server = loops.serve(NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0)))
+            Server server = loops.serve(
+                            NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)))
                     .addService(echo)
                     .build()
                     .start();

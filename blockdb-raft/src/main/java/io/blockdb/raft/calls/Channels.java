@@ -3,6 +3,7 @@ package io.blockdb.raft.calls;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntFunction;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;
@@ -38,10 +39,12 @@ public final class Channels implements AutoCloseable {
     private static final int MESSAGE_MAX = 68 << 20;
 
     private static final int WINDOW = 4 << 20;
+    private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Map<String, ManagedChannel> channels;
     private final Map<LineKey, Line> lines = new ConcurrentHashMap<>();
     private final EventLoops loops;
+    private final AtomicBoolean closed;
     private final @Nullable SslContext tls;
     private final IntFunction<Identity> identities;
     private final int shard;
@@ -56,6 +59,7 @@ public final class Channels implements AutoCloseable {
         this.tls = tls == null ? null : GrpcUtil.buildSslContextForClient(tls);
         this.channels = new ConcurrentHashMap<>();
         this.loops = new EventLoops("blockdb-net-out");
+        this.closed = new AtomicBoolean();
         this.identities = identities;
         this.shard = 0;
     }
@@ -65,6 +69,7 @@ public final class Channels implements AutoCloseable {
         this.tls = shared.tls;
         this.channels = shared.channels;
         this.loops = shared.loops;
+        this.closed = shared.closed;
         this.identities = shared.identities;
         this.shard = shard;
     }
@@ -100,7 +105,7 @@ public final class Channels implements AutoCloseable {
 
     private Channel to(String address, Metadata headers) {
         ManagedChannel channel = channels.computeIfAbsent(address, this::open);
-        if (loops.isClosed()) {
+        if (closed.get()) {
             channel.shutdownNow();
         } else if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
             // By itself it would wait for up to two minutes, also for a member that has just returned.
@@ -155,7 +160,17 @@ public final class Channels implements AutoCloseable {
 
     @Override
     public void close() {
+        closed.set(true);
         channels.values().forEach(ManagedChannel::shutdownNow);
+        long end = System.nanoTime() + CLOSE_NANOS;
+        try {
+            // A connection that is just being opened fails loudly if its threads are gone.
+            for (ManagedChannel channel : channels.values()) {
+                channel.awaitTermination(end - System.nanoTime(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
         loops.close();
     }
 }

@@ -41,10 +41,6 @@ public final class EventLoops implements AutoCloseable {
         return connection.channelType(NettyUtils.getSocketChannelClass(group)).eventLoopGroup(group);
     }
 
-    boolean isClosed() {
-        return group.isShuttingDown();
-    }
-
     /** Returns at once. */
     @Override
     public void close() {

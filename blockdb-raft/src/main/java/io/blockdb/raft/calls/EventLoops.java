@@ -17,8 +17,8 @@ import org.apache.ratis.util.NettyUtils;
  * The port and the outgoing connections each have their own: a member whose Raft is stuck can still ask the others.
  */
 public final class EventLoops implements AutoCloseable {
-    /** The connections that are closing need the threads for a moment. */
-    private static final long LINGER_MILLIS = 200;
+    /** A call that is still being answered fails loudly if the threads are gone. */
+    private static final long LINGER_MILLIS = 5_000;
 
     private final EventLoopGroup group;
 
@@ -44,6 +44,6 @@ public final class EventLoops implements AutoCloseable {
     /** Returns at once. */
     @Override
     public void close() {
-        Future<?> unused = group.shutdownGracefully(LINGER_MILLIS, 10 * LINGER_MILLIS, TimeUnit.MILLISECONDS);
+        Future<?> unused = group.shutdownGracefully(LINGER_MILLIS, 2 * LINGER_MILLIS, TimeUnit.MILLISECONDS);
     }
 }

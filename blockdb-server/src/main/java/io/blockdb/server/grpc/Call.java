@@ -59,6 +59,7 @@ final class Call implements Stream.Listener {
     private volatile @Nullable Guard guard;
     private volatile long admittedAt = begun;
     private volatile boolean repeatable;
+    private volatile String leader = "";
 
     /** Ends the counting of this call. */
     private volatile Runnable place;
@@ -108,7 +109,7 @@ final class Call implements Stream.Listener {
         return memory;
     }
 
-    /** Runs short tasks, in order. */
+    /** Runs short tasks in order, such as what follows a write. */
     Executor lane() {
         return line.lane;
     }
@@ -118,12 +119,7 @@ final class Call implements Stream.Listener {
         if (method == null || !method.quick() || server.waitsForMembers) {
             return server.threads;
         }
-        return method.access() == Method.Access.WRITE ? line.writer : line.lane;
-    }
-
-    /** Runs what follows a write. */
-    Executor answers() {
-        return server.waitsForMembers ? server.threads : line.lane;
+        return method.access() == Method.Access.WRITE ? line.lane.writer : line.lane;
     }
 
     /** Runs tasks that may block. */
@@ -134,6 +130,11 @@ final class Call implements Stream.Listener {
     /** Says that the request has no further effect if it is carried out twice. */
     void markRepeatable() {
         repeatable = true;
+    }
+
+    /** Says to which ledger the call has written, so that its trailers can name the leader. */
+    void wroteTo(String ledger) {
+        leader = server.node.otherLeader(ledger);
     }
 
     /** Counts the call as a live feed instead of a request. */
@@ -336,6 +337,7 @@ final class Call implements Stream.Listener {
             if (last != null) {
                 outbox.add(ByteBuffer.wrap(last), new CompletableFuture<>());
             }
+            outbox.name(leader);
             outbox.end(status);
             leave();
         });
@@ -411,7 +413,7 @@ final class Call implements Stream.Listener {
 
     @Override
     public void onDataAvailable(Stream stream) {
-        line.lane.execute(inbox::read);
+        line.arrived(inbox::read);
     }
 
     @Override

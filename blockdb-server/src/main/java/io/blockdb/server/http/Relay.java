@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.server.Connector;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
@@ -37,6 +36,9 @@ public final class Relay {
     public static final String NODE = "X-BlockDB-Node";
 
     public static final String HEIGHT = "X-BlockDB-Height";
+
+    /** In the answer to a write, the member that leads its ledger, if that is another one. */
+    public static final String LEADER = "X-BlockDB-Leader";
 
     /** Counts only in a request from the connector in memory. */
     private static final String PRINCIPAL = "X-BlockDB-Principal";
@@ -80,11 +82,7 @@ public final class Relay {
     /** The principal for which a member has passed on a request: empty for none, and null if it comes from a client. */
     public static @Nullable String principal(Context ctx) {
         String named = ctx.header(PRINCIPAL);
-        return named != null
-                        && ServletContextRequest.getServletContextRequest(ctx.req())
-                                        .getConnectionMetaData()
-                                        .getConnector()
-                                instanceof LocalConnector
+        return named != null && Jetty.request(ctx).getConnectionMetaData().getConnector() instanceof LocalConnector
                 ? named
                 : null;
     }

@@ -82,7 +82,9 @@ describe("a cluster with shards", { timeout: 240_000 }, () => {
       const commit = await writeBoth(db, table);
       const ledgers = keys.map(([key]) => ledgerOf(key));
       assert.equal(commit.ledgerId, ledgers[1]);
-      assert.equal((await db.evidence({ table })).match(/^\{"record":/gm)?.length, 2);
+      // Only the member that makes a part seals it, so evidence needs the keys of all.
+      const file = await new BlockDb(url, { keys: keys.flat() }).evidence({ table });
+      assert.equal(file.match(/^\{"record":/gm)?.length, 2);
       for (const shard of [0, 1]) {
         const entry = await db.get(keyIn(table, shard), { table });
         assert.deepEqual([entry?.json(), entry?.ledgerId], [{ n: shard }, ledgers[shard]]);

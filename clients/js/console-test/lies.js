@@ -137,3 +137,24 @@ test("with a pin, the console refuses a rewritten history and another key", asyn
   await settled(second);
   assert.match(await textOf(second), /^This server does not prove that it has your pinned key/);
 });
+
+test("the overview reports damage, and an anchor that knows another history", async (t) => {
+  const server = await single;
+  const page = await tab(t, server, server.token);
+  /** @type {object} */
+  const real = await server.admin.request("/health");
+  const anchor = { anchor: "notary", shard: 0, state: "inconsistent", accepted_at: 1_767_225_600_000_000, problem: "" };
+  /** @type {[object, RegExp][]} */
+  const reports = [
+    [
+      { integrity_verified: false, integrity: "DAMAGE was found at 2026-01-02T00:00:00Z" },
+      /The history is damaged.* Last verified 2 Jan 2026/,
+    ],
+    [{ anchors: [anchor] }, /An anchor knows another history.* Last anchored 1 Jan 2026.* to notary/],
+  ];
+  for (const [report, words] of reports) {
+    await page.route(server.url + "/health", (asked) => asked.fulfill({ json: { ...real, ...report } }));
+    await visit(page, "");
+    assert.match(await textOf(page), words);
+  }
+});

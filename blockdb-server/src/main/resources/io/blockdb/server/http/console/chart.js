@@ -50,7 +50,9 @@ export class Chart {
   async update() {
     const now = Math.floor((Date.now() * 1000 + this.#skew) / 1000) * 1000;
     if (this.#bars.length === 0) {
-      const young = async () => (await this.#entriesBefore(now - 60 * MINUTE)) === 0;
+      // The hour is the default if it has all writes of the day.
+      const young = async () =>
+        (await this.#entriesBefore(now - 60 * MINUTE)) === (await this.#entriesBefore(now - 24 * 60 * MINUTE));
       this.#span = SPANS.find(({ name }) => name === this.#page.params.get("span")) ?? SPANS[(await young()) ? 0 : 1];
     }
     const { bars, step } = this.#span;
@@ -80,7 +82,7 @@ export class Chart {
     });
     return html`<section class="card" aria-labelledby="activity">
       <div class="title">
-        <div><h2 id="activity">Activity</h2><p class="soft">${bars.length > 0 ? total : "Counting…"}</p></div>
+        <div><h2 id="activity">Activity</h2><p class="soft">${bars.length > 0 ? total : "No figures yet"}</p></div>
         <nav class="switch" aria-label="Period of the chart">
           ${SPANS.map(({ name, words }) => {
             const current = name === span.name && bars.length > 0 ? "true" : nothing;

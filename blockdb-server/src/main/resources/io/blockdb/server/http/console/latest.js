@@ -134,7 +134,7 @@ export class Latest {
     );
     return html`<section class="card" aria-labelledby="latest" aria-busy=${!this.#shown && !stopped}>
       <div class="title">
-        <div class="row"><h2 id="latest">Latest writes</h2>${stopped ? nothing : html`<span class="tag live">live</span>`}</div>
+        <div class="row"><h2 id="latest">Latest writes</h2>${stopped || !this.#shown ? nothing : html`<span class="tag live">live</span>`}</div>
         <button type="button" class="plain" @click=${toggle}>${stopped ? "Resume" : "Pause"}</button>
       </div>
       ${this.#problem ? html`<p class="soft">The list has stopped. ${this.#problem}</p>` : nothing}

@@ -33,38 +33,54 @@ const stateOf = ({ state, lag_blocks: lag }) =>
 const light = (good, text) => html`<span class="light ${good ? "good" : "warn"}">${text}</span>`;
 
 /**
- * Returns the view of the cluster; an empty one for a single server.
+ * One sentence for each problem of a member, however many shards it concerns.
+ *
+ * @param {Problem[]} problems
+ * @param {boolean} sharded
+ */
+function inWords(problems, sharded) {
+  const sentences = problems.map(({ member, reason }) => {
+    const shards = problems.flatMap((other) =>
+      other.member === member && other.reason === reason ? (other.shard ?? []) : [],
+    );
+    const where = [
+      member && `member ${member}`,
+      sharded && shards.length > 0 && `shard${shards.length > 1 ? "s" : ""} ${shards.join(", ")}`,
+    ].filter(Boolean);
+    return visible(sentence((where.length > 0 ? where.join(" in ") + ": " : "") + reason));
+  });
+  return [...new Set(sentences)];
+}
+
+/**
+ * The card of the cluster, and whether it is healthy. Undefined for a single server.
  *
  * @param {import("./page.js").Page} page
  */
-export async function membersView({ db, signal }) {
+export async function clusterOf({ db, signal }) {
   /** @type {Status} */
   const { nodes, shards = [] } = await db.request("/cluster/status", { signal });
   /** @type {Health} */
   const health = await healthReport("cluster/health", signal);
   if (nodes.length <= 1 && shards.length <= 1 && health.status === "healthy") {
-    return () => nothing;
+    return undefined;
   }
   const { cause, losses_survived: spare = 0, problems = [] } = health;
-  const wrong = problems.map(({ shard, member, reason }) => {
-    const where = [
-      shards.length > 1 && typeof shard === "number" && `shard ${shard}`,
-      member && `member ${member}`,
-    ].filter(Boolean);
-    return visible(sentence((where.length > 0 ? where.join(", ") + ": " : "") + reason));
-  });
+  const wrong = inWords(problems, shards.length > 1);
   const margin =
     spare > 0
       ? `It keeps working if ${counted(spare, "member fails", "members fail")}.`
       : "It stops if one more member fails.";
   const stopped = health.status === "unhealthy";
-  const members = nodes.map(
-    (node) => html`<tr>
+  const members = nodes
+    .toSorted((one, other) => one.id.localeCompare(other.id))
+    .map(
+      (node) => html`<tr>
       <th scope="row">${stored(node.id)}</th>
       <td>${light(serves(node), stateOf(node))}</td>
       <td class="soft">${stored(node.address)}</td>
     </tr>`,
-  );
+    );
   const parts = shards.map(
     ({ shard, leader, height, replicas }) => html`<tr>
       <th scope="row">${shard}</th>
@@ -73,7 +89,7 @@ export async function membersView({ db, signal }) {
       <td class="number">${digits(height + 1)}</td>
     </tr>`,
   );
-  return () => html`<section class="card" aria-labelledby="cluster">
+  const card = html`<section class="card" aria-labelledby="cluster">
     <div>
       <h2 id="cluster">Cluster</h2>
       <p class="soft">
@@ -86,4 +102,5 @@ export async function membersView({ db, signal }) {
     ${grid("Table of the members", ["Member", "State", "Address"], members)}
     ${shards.length > 1 ? grid("Table of the shards", ["Shard", "Leader", "Copies", numberColumn("Blocks")], parts) : nothing}
   </section>`;
+  return { card, healthy: health.status === "healthy" };
 }

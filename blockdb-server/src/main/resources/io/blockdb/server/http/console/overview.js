@@ -4,7 +4,7 @@ import { Chart } from "./chart.js";
 import { Latest } from "./latest.js";
 import { html, nothing } from "./lit/lit-html.js";
 import { Check } from "./marks.js";
-import { membersView } from "./members.js";
+import { clusterOf } from "./members.js";
 import { address } from "./page.js";
 import { action, heading, icon, notice, stored, time } from "./parts.js";
 import { healthReport } from "./server.js";
@@ -120,11 +120,11 @@ export async function open(page) {
   const troubles = [];
   const inBackground = (/** @type {Promise<unknown>} */ work) =>
     work.catch((error) => troubles.push(explained(error))).then(page.redraw);
-  /** @type {() => unknown} */
-  let members = () => nothing;
+  /** @type {Awaited<ReturnType<typeof clusterOf>>} */
+  let cluster;
   inBackground(
-    membersView(page).then((view) => {
-      members = view;
+    clusterOf(page).then((found) => {
+      cluster = found;
     }),
   );
   const chart = new Chart(page, health.clock.time);
@@ -168,7 +168,8 @@ export async function open(page) {
       </section>
       ${[...new Set([...warnings, ...troubles])].map((warning) => notice("warn", warning))}
       ${onward ? nothing : notice("info", "You have no role yet. The administrator of this database can give you one.")}
+      ${cluster?.healthy === false ? cluster.card : nothing}
       <div class="halves">${chart.view()}${latest?.view()}</div>
-      ${members()}`;
+      ${cluster?.healthy ? cluster.card : nothing}`;
   };
 }

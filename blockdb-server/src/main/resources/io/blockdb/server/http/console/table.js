@@ -260,7 +260,12 @@ export async function open(page) {
         ${more ? html`<p>${action(page, "Show more", () => shown.showMore())}</p>` : nothing}
       </section>`;
   };
-  return () => html`${top(evidenceButton(page, { table: name, prefix: query.prefix || undefined }))} ${search()}
+  const scope = query.prefix ? html`all keys that begin with “${stored(query.prefix, 30)}”` : "the whole table";
+  const evidence = () => {
+    const button = evidenceButton(page, { table: name, prefix: query.prefix || undefined });
+    return button && html`${button}<span class="quiet">of ${scope}</span>`;
+  };
+  return () => html`${top(evidence())} ${search()}
     ${query.at && listing ? pastNotice(name, query) : nothing}
     ${listing ? records(listing) : notice("bad", failure)}`;
 }

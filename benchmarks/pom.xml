@@ -18,6 +18,10 @@
       <artifactId>blockdb-storage</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-client</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>

@@ -1,5 +1,15 @@
 package io.blockdb.bench;
 
+import io.blockdb.bench.engine.EnginePart;
+import io.blockdb.bench.engine.Filler;
+import io.blockdb.bench.engine.Worker;
+import io.blockdb.bench.find.FindWorker;
+import io.blockdb.bench.proofs.ProofsPart;
+import io.blockdb.bench.report.Report;
+import io.blockdb.bench.run.Child;
+import io.blockdb.bench.servers.ClusterPart;
+import io.blockdb.bench.servers.ServerPart;
+import io.blockdb.bench.watch.WatchWorker;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -11,18 +21,15 @@ import picocli.CommandLine.Command;
         footer = "Besides: jmh ARGS runs the hot parts by JMH, with JMH's own arguments.",
         subcommands = {
             CommandLine.HelpCommand.class,
+            EnginePart.class,
+            ServerPart.class,
+            ClusterPart.class,
+            ProofsPart.class,
+            Report.class,
             Worker.class,
             Filler.class,
-            Compare.class,
-            Shape.class,
-            Report.class,
-            ShapeWorker.class,
-            VerifyWorker.class,
             WatchWorker.class,
-            FindWorker.class,
-            ClusterCompare.class,
-            ShardCompare.class,
-            GrpcCompare.class
+            FindWorker.class
         })
 public final class Main {
     private Main() {}
@@ -33,6 +40,9 @@ public final class Main {
             org.openjdk.jmh.Main.main(Child.jmhArguments(args));
             return;
         }
-        System.exit(new CommandLine(new Main()).execute(args));
+        System.exit(new CommandLine(new Main())
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .setOverwrittenOptionsAllowed(true)
+                .execute(args));
     }
 }

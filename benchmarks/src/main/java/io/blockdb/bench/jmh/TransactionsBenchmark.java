@@ -1,7 +1,7 @@
 package io.blockdb.bench.jmh;
 
 import io.blockdb.base.TableName;
-import io.blockdb.bench.load.Directories;
+import io.blockdb.bench.run.Directories;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;

@@ -10,7 +10,7 @@ import java.util.Map;
  * Requests as Protocol Buffers over gRPC, which is HTTP/2. As in any gRPC client, the header fields of a request
  * are sent in full once, and later as references to the first request.
  */
-final class GrpcExchange implements ClusterExchange {
+final class GrpcExchange implements Exchange {
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final int FRAME_HEAD = 9;
     private static final int MESSAGE_HEAD = 5;
@@ -44,16 +44,16 @@ final class GrpcExchange implements ClusterExchange {
     /** The bytes that have arrived for each open stream. */
     private final Map<Integer, Integer> answerBytes = new HashMap<>();
 
-    private GrpcExchange(String path, RequestTemplate message, ClusterWork work) {
+    private GrpcExchange(String path, RequestTemplate message, Work work) {
         this.message = message;
         // An answer to a get without its value means that the key was not found.
-        this.answerMin = work.reads() ? ClusterEntries.VALUE_BYTES : 1;
+        this.answerMin = work.reads() ? Entries.VALUE_BYTES : 1;
         this.firstHeaders = headers(path);
     }
 
-    static GrpcExchange blockdb(ClusterWork work) {
+    static GrpcExchange blockdb(Work work) {
         RequestTemplate get =
-                new RequestTemplate().bytes(0x12, ClusterEntries.KEY_BYTES).key();
+                new RequestTemplate().bytes(0x12, Entries.KEY_BYTES).key();
         String service = "/blockdb.v1.BlockDbService/";
         return switch (work) {
             case PUT -> new GrpcExchange(service + "Put", operation(), work);
@@ -72,11 +72,11 @@ final class GrpcExchange implements ClusterExchange {
     }
 
     /** The fields of a put to BlockDB's default table. */
-    private static RequestTemplate operation() {
+    static RequestTemplate operation() {
         return new RequestTemplate()
-                .bytes(0x12, ClusterEntries.KEY_BYTES)
+                .bytes(0x12, Entries.KEY_BYTES)
                 .key()
-                .bytes(0x1a, ClusterEntries.VALUE_BYTES)
+                .bytes(0x1a, Entries.VALUE_BYTES)
                 .value();
     }
 
@@ -89,10 +89,10 @@ final class GrpcExchange implements ClusterExchange {
         return batch;
     }
 
-    static GrpcExchange etcd(ClusterWork work) {
+    static GrpcExchange etcd(Work work) {
         RequestTemplate message;
         String method = "Range";
-        RequestTemplate range = new RequestTemplate().bytes(0x0a, ClusterEntries.KEY_BYTES);
+        RequestTemplate range = new RequestTemplate().bytes(0x0a, Entries.KEY_BYTES);
         switch (work) {
             case PUT -> {
                 method = "Put";
@@ -106,12 +106,10 @@ final class GrpcExchange implements ClusterExchange {
             case TRANSACTION -> {
                 method = "Txn";
                 message = new RequestTemplate();
-                int compare = ClusterEntries.KEY_BYTES + 4;
+                int compare = Entries.KEY_BYTES + 4;
                 for (int i = 0; i < work.entries(); i++) {
                     // The version of an absent key is 0.
-                    message.bytes(0x0a, compare, 0x1a, ClusterEntries.KEY_BYTES)
-                            .key()
-                            .bytes(0x20, 0);
+                    message.bytes(0x0a, compare, 0x1a, Entries.KEY_BYTES).key().bytes(0x20, 0);
                 }
                 puts(message, work.entries());
             }
@@ -131,9 +129,9 @@ final class GrpcExchange implements ClusterExchange {
 
     private static RequestTemplate put() {
         return new RequestTemplate()
-                .bytes(0x0a, ClusterEntries.KEY_BYTES)
+                .bytes(0x0a, Entries.KEY_BYTES)
                 .key()
-                .bytes(0x12, ClusterEntries.VALUE_BYTES)
+                .bytes(0x12, Entries.VALUE_BYTES)
                 .value();
     }
 
@@ -155,7 +153,7 @@ final class GrpcExchange implements ClusterExchange {
     }
 
     @Override
-    public void request(ByteBuffer out, ClusterEntries entries) {
+    public void request(ByteBuffer out, Entries entries) {
         byte[] headers = LATER_HEADERS;
         if (stream < 0) {
             out.put(PREFACE);

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /** Requests to BlockDB: JSON over HTTP/1.1. */
-final class HttpExchange implements ClusterExchange {
+final class HttpExchange implements Exchange {
     private static final byte[] LENGTH = "content-length:".getBytes(StandardCharsets.US_ASCII);
     /** Where the status code is in {@code HTTP/1.1 200 OK}. */
     private static final int STATUS_AT = 9;
@@ -14,13 +14,13 @@ final class HttpExchange implements ClusterExchange {
 
     private final RequestTemplate template;
 
-    HttpExchange(ClusterWork work) {
+    HttpExchange(Work work) {
         this.template = switch (work) {
             case PUT -> post("/api/v1/put", put(new RequestTemplate(), 1));
             case BATCH, MEGABYTE -> {
                 RequestTemplate body = new RequestTemplate().text("{\"operations\":[");
                 for (int i = 0; i < work.entries(); i++) {
-                    put(body.text(i == 0 ? "" : ","), work == ClusterWork.BATCH ? 1 : 100);
+                    put(body.text(i == 0 ? "" : ","), work == Work.BATCH ? 1 : 100);
                 }
                 yield post("/api/v1/batch", body.text("]}"));
             }
@@ -63,7 +63,7 @@ final class HttpExchange implements ClusterExchange {
     }
 
     @Override
-    public void request(ByteBuffer out, ClusterEntries entries) {
+    public void request(ByteBuffer out, Entries entries) {
         template.write(out, entries);
     }
 

@@ -7,12 +7,15 @@ public enum Protocol {
     /** JSON over HTTP/1.1 to BlockDB. */
     HTTP,
     /** gRPC to BlockDB. */
-    GRPC;
+    GRPC,
+    /** The Redis protocol, to Redis or BlockDB. */
+    RESP;
 
-    ClusterExchange exchange(ClusterWork work) {
+    Exchange exchange(Work work) {
         return switch (this) {
             case ETCD -> GrpcExchange.etcd(work);
             case HTTP -> new HttpExchange(work);
+            case RESP -> new RespExchange(work);
             case GRPC -> GrpcExchange.blockdb(work);
         };
     }

@@ -28,14 +28,14 @@ final class RequestTemplate {
     /** Leaves room for a key. */
     RequestTemplate key() {
         keys.add(building.size());
-        building.writeBytes(new byte[ClusterEntries.KEY_BYTES]);
+        building.writeBytes(new byte[Entries.KEY_BYTES]);
         return this;
     }
 
     /** Leaves room for a value. */
     RequestTemplate value() {
         values.add(building.size());
-        building.writeBytes(new byte[ClusterEntries.VALUE_BYTES]);
+        building.writeBytes(new byte[Entries.VALUE_BYTES]);
         return this;
     }
 
@@ -53,7 +53,7 @@ final class RequestTemplate {
     }
 
     /** Writes a request with the next entries. */
-    void write(ByteBuffer out, ClusterEntries entries) {
+    void write(ByteBuffer out, Entries entries) {
         if (bytes.length != building.size()) {
             bytes = building.toByteArray();
         }

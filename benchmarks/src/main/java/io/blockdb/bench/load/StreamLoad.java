@@ -20,7 +20,6 @@ import java.util.concurrent.Semaphore;
 
 /** Sends batches over one call of {@code StreamWrite} with grpc-java, as fast as the server answers them. */
 public final class StreamLoad extends ClientCall.Listener<byte[]> {
-    /** As in {@code fillbatchsync}. */
     private static final int BATCH = 1_000;
 
     private static final int IN_FLIGHT = 16;
@@ -28,7 +27,7 @@ public final class StreamLoad extends ClientCall.Listener<byte[]> {
     /** The first byte of an answer that is a commit. */
     private static final int COMMIT = 0x0a;
 
-    private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
+    static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
         @Override
         public InputStream stream(byte[] message) {
             return new ByteArrayInputStream(message);
@@ -50,13 +49,9 @@ public final class StreamLoad extends ClientCall.Listener<byte[]> {
     private StreamLoad() {}
 
     /** Writes for some time. Returns the entries a second, until the last one is acknowledged. */
-    public static double perSecond(InetSocketAddress server, ClusterEntries entries, double seconds)
+    public static double perSecond(InetSocketAddress server, Entries entries, double seconds)
             throws IOException, InterruptedException {
-        ManagedChannel channel = Grpc.newChannelBuilderForAddress(
-                        ClusterKind.HOST, server.getPort(), InsecureChannelCredentials.create())
-                .proxyDetector(address -> null)
-                .directExecutor()
-                .build();
+        ManagedChannel channel = channel(server);
         try {
             return new StreamLoad().run(channel, entries, seconds);
         } finally {
@@ -64,7 +59,15 @@ public final class StreamLoad extends ClientCall.Listener<byte[]> {
         }
     }
 
-    private double run(ManagedChannel channel, ClusterEntries entries, double seconds)
+    static ManagedChannel channel(InetSocketAddress server) {
+        return Grpc.newChannelBuilderForAddress(
+                        server.getAddress().getHostAddress(), server.getPort(), InsecureChannelCredentials.create())
+                .proxyDetector(address -> null)
+                .directExecutor()
+                .build();
+    }
+
+    private double run(ManagedChannel channel, Entries entries, double seconds)
             throws IOException, InterruptedException {
         RequestTemplate batch = GrpcExchange.batch(BATCH);
         int length = batch.length();

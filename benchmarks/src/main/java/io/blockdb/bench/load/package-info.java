@@ -1,4 +1,4 @@
-/** Starts servers on the loopback, and sends them requests. */
+/** Sends requests to servers, and measures the answers. */
 @NullMarked
 package io.blockdb.bench.load;
 

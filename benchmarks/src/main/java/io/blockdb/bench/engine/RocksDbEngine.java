@@ -1,0 +1,187 @@
+package io.blockdb.bench.engine;
+
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.AbstractNativeReference;
+import org.rocksdb.BlockBasedTableConfig;
+import org.rocksdb.BloomFilter;
+import org.rocksdb.CompressionType;
+import org.rocksdb.DataBlockIndexType;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.HyperClockCache;
+import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
+
+/**
+ * RocksDB with its Java binding, with the write-ahead log on. It uses the calls that measured fastest: those that fill
+ * the caller's arrays, direct buffers for batches, and one iterator that is refreshed for each seek.
+ */
+final class RocksDbEngine implements Engine {
+    private static final long POLL_NANOS = 10_000_000;
+    private static final String[] BUSY = {
+        "rocksdb.mem-table-flush-pending",
+        "rocksdb.num-running-flushes",
+        "rocksdb.compaction-pending",
+        "rocksdb.num-running-compactions"
+    };
+
+    static {
+        RocksDB.loadLibrary();
+    }
+
+    /** All objects to close, the last opened first. */
+    private final Deque<AbstractNativeReference> opened = new ArrayDeque<>();
+
+    private final WriteOptions writing;
+    private final ReadOptions reading;
+    private final RocksDB db;
+
+    private final WriteBatch batch;
+    private final ByteBuffer batchKey = ByteBuffer.allocateDirect(Dataset.KEY_SIZE);
+    private final ByteBuffer batchValue;
+    private final int valueSize;
+
+    /** Each thread's array for the next value. A get of an absent key does not use it up. */
+    private final ThreadLocal<byte[]> spare;
+
+    private @Nullable RocksIterator seeking;
+
+    RocksDbEngine(Path directory, EngineSettings settings) throws RocksDBException {
+        Options options = toClose(new Options())
+                .setCreateIfMissing(true)
+                .setWriteBufferSize(settings.memtableBytes())
+                .setMaxBackgroundJobs(2)
+                .setCompressionType(CompressionType.LZ4_COMPRESSION)
+                .setTableFormatConfig(new BlockBasedTableConfig()
+                        .setBlockCache(toClose(new HyperClockCache(settings.cacheBytes(), 0, -1, false)))
+                        .setDataBlockIndexType(DataBlockIndexType.kDataBlockBinaryAndHash)
+                        .setFilterPolicy(toClose(new BloomFilter(10, false))));
+        this.valueSize = settings.valueSize();
+        this.spare = ThreadLocal.withInitial(() -> new byte[settings.valueSize()]);
+        this.batch = toClose(new WriteBatch());
+        this.batchValue = ByteBuffer.allocateDirect(valueSize);
+        this.writing = toClose(new WriteOptions()).setSync(settings.synced());
+        this.reading = toClose(new ReadOptions());
+        this.db = toClose(RocksDB.open(options, directory.toString()));
+    }
+
+    private <T extends AbstractNativeReference> T toClose(T object) {
+        opened.push(object);
+        return object;
+    }
+
+    @Override
+    public void put(byte[] key, byte[] value) throws RocksDBException {
+        db.put(writing, key, value);
+    }
+
+    @Override
+    public void putBatch(byte[][] keys, byte[][] values) throws RocksDBException {
+        batch.clear();
+        for (int i = 0; i < keys.length; i++) {
+            batch.put(
+                    batchKey.clear().put(keys[i]).flip(),
+                    batchValue.clear().put(values[i]).flip());
+        }
+        db.write(writing, batch);
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) throws RocksDBException {
+        byte[] value = spare.get();
+        if (db.get(reading, key, value) == RocksDB.NOT_FOUND) {
+            return null;
+        }
+        spare.set(new byte[valueSize]);
+        return value;
+    }
+
+    @Override
+    public int seek(byte[] key, int next) throws RocksDBException {
+        RocksIterator entries = seeking;
+        if (entries == null) {
+            entries = db.newIterator(reading);
+            seeking = entries;
+        }
+        entries.refresh();
+        int found = 0;
+        for (entries.seek(key); entries.isValid(); entries.next()) {
+            take(entries);
+            if (++found > next) {
+                break;
+            }
+        }
+        return found;
+    }
+
+    private void take(RocksIterator entries) {
+        byte[] key = new byte[Dataset.KEY_SIZE];
+        byte[] value = new byte[valueSize];
+        entries.key(key);
+        entries.value(value);
+        Sink.take(key, value);
+    }
+
+    /** An open iterator keeps old files alive. */
+    private void endSeeking() {
+        if (seeking != null) {
+            seeking.close();
+            seeking = null;
+        }
+    }
+
+    @Override
+    public long scan() throws RocksDBException {
+        long found = 0;
+        try (RocksIterator entries = db.newIterator(reading)) {
+            for (entries.seekToFirst(); entries.isValid(); entries.next()) {
+                take(entries);
+                found++;
+            }
+            entries.status();
+        }
+        return found;
+    }
+
+    @Override
+    public void rest() throws RocksDBException {
+        endSeeking();
+        try (FlushOptions flush = new FlushOptions().setWaitForFlush(true)) {
+            db.flush(flush);
+        }
+        while (isBusy()) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+    }
+
+    private boolean isBusy() throws RocksDBException {
+        for (String property : BUSY) {
+            if (db.getLongProperty(property) != 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public boolean isCompacting() throws RocksDBException {
+        return db.getLongProperty("rocksdb.num-running-compactions") > 0;
+    }
+
+    @Override
+    public void close() {
+        endSeeking();
+        while (!opened.isEmpty()) {
+            opened.pop().close();
+        }
+    }
+}

@@ -1,0 +1,220 @@
+package io.blockdb.bench.proofs;
+
+import io.blockdb.base.TableName;
+import io.blockdb.bench.engine.Dataset;
+import io.blockdb.bench.run.Directories;
+import io.blockdb.bench.run.Figure;
+import io.blockdb.bench.run.Part;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.Options;
+import io.blockdb.db.VerifyReport;
+import io.blockdb.db.VerifyScope;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ReceiptVerifier;
+import io.blockdb.proof.Signer;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateVerifier;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Measures proofs through the public API of an embedded database, in one thread. */
+@Command(name = "proofs", description = "Measures receipts, consistency proofs, proofs of state and verify.")
+public final class ProofsPart extends Part {
+    // Groups, rows and systems in the results.
+    public static final String PROOFS = "proofs";
+    public static final String STATE = "proofs of state";
+    public static final String WHOLE = "the whole ledger";
+    public static final String MAKE_RECEIPT = "make a receipt, as JSON";
+    public static final String CHECK_RECEIPT = "parse and check a receipt";
+    public static final String VERIFY = "verify";
+    public static final String MAKE_STATE = "prove a key's newest revision";
+    public static final String USUAL_BLOCKS = "blocks of 100";
+
+    private static final List<Integer> BLOCKS = List.of(1, 100, 1000);
+    private static final int VALUE_BYTES = 100;
+    private static final int HASH_BYTES = 32;
+    private static final int PAGE = 100;
+
+    /** The number of proofs that are kept to be checked. */
+    private static final int KEPT = 200;
+
+    @Option(names = "--entries", description = "The entries of each ledger (default ${DEFAULT-VALUE}).")
+    private long wanted = 1_000_000;
+
+    private final SplittableRandom random = new SplittableRandom(Dataset.SEED);
+    private long entries;
+
+    /** Makes or checks a proof, and returns its size in bytes. */
+    private interface Operation {
+        int run() throws Exception;
+    }
+
+    private record Row(String group, String title) {}
+
+    public ProofsPart() {
+        super("proofs", 2);
+    }
+
+    @Override
+    protected void measure() {
+        entries = (long) scaled((double) wanted, 5_000);
+        fact("entries", String.format(Locale.ROOT, "%,d", entries));
+        for (int size : BLOCKS) {
+            String system = String.format(Locale.ROOT, "blocks of %,d", size);
+            attempt(system, () -> ledger(system, size));
+        }
+    }
+
+    private void ledger(String system, int blockSize) throws Exception {
+        Path directory = Directories.fresh(directory().resolve("ledger"));
+        Options options = Options.defaults().withWalSyncIntervalMillis(1000);
+        long first;
+        try (BlockDb db = BlockDb.open(directory, options)) {
+            first = fill(db, blockSize);
+        }
+        try (BlockDb db = BlockDb.open(directory, options)) {
+            Map<Row, Callable<Map<Figure, Double>>> rows = new LinkedHashMap<>();
+            List<Signer> signers = List.of(Signer.of(db.keys().get(0).key()));
+            receipts(db, first, new CheckpointVerifier(signers, 1))
+                    .forEach((title, each) -> rows.put(new Row(PROOFS, title), () -> repeat(each)));
+            rows.put(new Row(WHOLE, VERIFY), () -> verify(db, VerifyScope.ALL));
+            rows.put(new Row(WHOLE, VERIFY + " --quick"), () -> verify(db, new VerifyScope(0, true)));
+            measureRows(system, rows);
+            if (system.equals(USUAL_BLOCKS)) {
+                sample(WHOLE, "switch a table to proved", system, 1, () -> switchOn(db));
+                rows.clear();
+                states(db, new Keyring(signers, 1))
+                        .forEach((title, each) -> rows.put(new Row(STATE, title), () -> repeat(each)));
+                measureRows(system, rows);
+            }
+        }
+    }
+
+    private void measureRows(String system, Map<Row, Callable<Map<Figure, Double>>> rows) throws Exception {
+        rows.forEach((row, how) -> {
+            // A run of verify is long enough to compile itself.
+            if (!row.group.equals(WHOLE)) {
+                attempt("the warm-up of " + row.title, how::call);
+            }
+        });
+        rounds(
+                Double.POSITIVE_INFINITY,
+                round -> rows.forEach((row, how) -> sample(row.group, row.title, system, round, how)));
+    }
+
+    /** Returns the sequence of the first entry. */
+    private long fill(BlockDb db, int blockSize) throws IOException {
+        Dataset data = new Dataset(entries, VALUE_BYTES, Dataset.SEED);
+        long first = Long.MAX_VALUE;
+        for (long place = 0; place < entries; ) {
+            WriteBatch batch = new WriteBatch();
+            for (long end = Math.min(entries, place + blockSize); place < end; place++) {
+                long number = data.shuffled(place);
+                batch.put(Dataset.keyOf(number), data.value(number, 0));
+            }
+            first = Math.min(first, db.write(batch).sequence());
+        }
+        return first;
+    }
+
+    private Map<String, Operation> receipts(BlockDb db, long first, CheckpointVerifier verifier) throws IOException {
+        Checkpoint checkpoint = db.checkpoint();
+        List<byte[]> kept = new ArrayList<>();
+        for (int i = 0; i < KEPT; i++) {
+            kept.add(db.receipt(first + random.nextLong(entries), checkpoint).toJsonBytes());
+        }
+        Map<String, Operation> rows = new LinkedHashMap<>();
+        rows.put(
+                MAKE_RECEIPT,
+                () -> db.receipt(first + random.nextLong(entries), checkpoint).toJsonBytes().length);
+        rows.put(CHECK_RECEIPT, () -> {
+            byte[] json = kept.get(random.nextInt(KEPT));
+            ReceiptVerifier.verify(Receipt.parse(json), verifier);
+            return json.length;
+        });
+        rows.put("the same, under a checkpoint that was checked before", () -> {
+            byte[] json = kept.get(random.nextInt(KEPT));
+            ReceiptVerifier.verifyUnder(Receipt.parse(json), checkpoint);
+            return json.length;
+        });
+        rows.put("make a consistency proof from any earlier size", () -> {
+            long size = checkpoint.treeSize();
+            ConsistencyProof proof = db.consistency(1 + random.nextLong(size - 1), size);
+            return proof.path().size() * HASH_BYTES;
+        });
+        return rows;
+    }
+
+    private Map<Figure, Double> switchOn(BlockDb db) throws IOException {
+        long begun = System.nanoTime();
+        db.provedTables().set(TableName.DEFAULT, true, "");
+        db.provedTables().build(TableName.DEFAULT, (done, total) -> {});
+        return Map.of(Figure.PER_SECOND, entries * 1e9 / (System.nanoTime() - begun));
+    }
+
+    private Map<String, Operation> states(BlockDb db, Keyring keys) throws IOException {
+        Map<String, Supplier<StateQuestion>> questions = new LinkedHashMap<>();
+        questions.put(MAKE_STATE, () -> StateQuestion.key(TableName.DEFAULT, Dataset.keyOf(random.nextLong(entries))));
+        questions.put(
+                "prove that a key is absent",
+                () -> StateQuestion.key(TableName.DEFAULT, Dataset.missingKey(random.nextLong(entries))));
+        questions.put("prove all 100 keys of a range", () -> {
+            long from = random.nextLong(entries - PAGE);
+            return StateQuestion.range(TableName.DEFAULT, Dataset.keyOf(from), Dataset.keyOf(from + PAGE));
+        });
+        Map<String, Operation> rows = new LinkedHashMap<>();
+        for (Map.Entry<String, Supplier<StateQuestion>> each : questions.entrySet()) {
+            StateQuestion question = each.getValue().get();
+            byte[] json = prove(db, question);
+            rows.put(each.getKey(), () -> prove(db, each.getValue().get()).length);
+            rows.put(each.getKey().replace("prove", "check"), () -> {
+                StateVerifier.verify(StateProof.parse(json), question, keys);
+                return json.length;
+            });
+        }
+        return rows;
+    }
+
+    private static byte[] prove(BlockDb db, StateQuestion question) throws IOException {
+        return db.provedTables().prove(question, PAGE).toJson().getBytes(StandardCharsets.UTF_8);
+    }
+
+    private Map<Figure, Double> repeat(Operation operation) throws Exception {
+        long begun = System.nanoTime();
+        long end = begun + (long) (scaled(0.3, 0.02) * 1e9);
+        double bytes = 0;
+        long count = 0;
+        do {
+            bytes += operation.run();
+            count++;
+        } while (System.nanoTime() < end);
+        return Map.of(Figure.MICROS, (System.nanoTime() - begun) / 1e3 / count, Figure.BYTES, bytes / count);
+    }
+
+    private Map<Figure, Double> verify(BlockDb db, VerifyScope scope) throws IOException {
+        long begun = System.nanoTime();
+        VerifyReport report = db.verify(scope, (done, total, blocks) -> {});
+        double seconds = (System.nanoTime() - begun) / 1e9;
+        if (!report.valid()) {
+            throw new IllegalStateException("a new database is not valid: " + report.failures());
+        }
+        return Map.of(Figure.PER_SECOND, entries / seconds, Figure.BYTES_PER_SECOND, report.bytes() / seconds);
+    }
+}

@@ -1,0 +1,77 @@
+package io.blockdb.bench.report;
+
+import io.blockdb.bench.run.Figure;
+import io.blockdb.bench.run.Results;
+import io.blockdb.bench.run.Sample;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The samples of one row of the results. */
+record Measured(Results results, String group, String title) {
+    /** The rows of a group, in the order in which they were measured. */
+    static List<Measured> rows(Results results, String group) {
+        return results.samples().stream()
+                .filter(sample -> sample.group().equals(group))
+                .map(Sample::row)
+                .distinct()
+                .map(title -> new Measured(results, group, title))
+                .toList();
+    }
+
+    private List<Sample> samples() {
+        return results.samples().stream()
+                .filter(sample -> sample.group().equals(group) && sample.row().equals(title))
+                .toList();
+    }
+
+    List<String> systems() {
+        return samples().stream().map(Sample::system).distinct().toList();
+    }
+
+    private Map<Integer, Double> byRound(String system, Figure figure) {
+        Map<Integer, Double> values = new TreeMap<>();
+        for (Sample sample : samples()) {
+            Double value = sample.figures().get(figure);
+            if (sample.system().equals(system) && value != null) {
+                values.put(sample.round(), value);
+            }
+        }
+        return values;
+    }
+
+    Spread of(String system, Figure figure) {
+        return new Spread(List.copyOf(byRound(system, figure).values()));
+    }
+
+    /** NaN if it was not measured. */
+    double median(String system, Figure figure) {
+        return of(system, figure).median();
+    }
+
+    /** The figure of one system divided by that of another one, in each round that has both. */
+    Spread ratio(String above, String below, Figure figure) {
+        Map<Integer, Double> divisors = byRound(below, figure);
+        return new Spread(byRound(above, figure).entrySet().stream()
+                .map(each -> each.getValue() / divisors.getOrDefault(each.getKey(), Double.NaN))
+                .filter(Double::isFinite)
+                .toList());
+    }
+
+    /** Whether the row has times of single events instead of rates. */
+    boolean isTime() {
+        return samples().stream().noneMatch(sample -> sample.figures().containsKey(Figure.PER_SECOND));
+    }
+
+    /** How many times as fast one system is as another one. */
+    Spread speed(String own, String rival) {
+        return isTime() ? ratio(rival, own, Figure.MICROS) : ratio(own, rival, Figure.PER_SECOND);
+    }
+
+    /** The median rate, or time. */
+    String result(String system) {
+        return isTime()
+                ? Figures.time(median(system, Figure.MICROS))
+                : Figures.number(median(system, Figure.PER_SECOND));
+    }
+}

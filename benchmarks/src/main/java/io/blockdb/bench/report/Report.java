@@ -1,0 +1,58 @@
+package io.blockdb.bench.report;
+
+import io.blockdb.bench.run.Results;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Replaces what stands between the markers of the pages, draws the chart, and writes the raw tables. */
+@Command(name = "report", description = "Fills the tables and the chart of the pages from the results.")
+public final class Report implements Callable<Integer> {
+    private static final List<String> PARTS = List.of("engine", "server", "cluster", "proofs");
+    private static final Pattern MARKED = Pattern.compile("(?s)<!-- table (\\S+) -->\n.*?<!-- end -->");
+
+    @Option(names = "--results", description = "The directory of the results (default ${DEFAULT-VALUE}).")
+    private Path results = Path.of("benchmarks/results");
+
+    @Option(names = "--docs", description = "The directory with performance.md (default ${DEFAULT-VALUE}).")
+    private Path docs = Path.of("docs");
+
+    @Override
+    public Integer call() throws IOException {
+        List<Results> all = new ArrayList<>();
+        List<Path> pages = new ArrayList<>(List.of(docs.resolve("performance.md")));
+        for (String part : PARTS) {
+            Results found = Results.read(results.resolve(part + ".json"));
+            all.add(found);
+            pages.add(docs.resolve("performance/" + part + ".md"));
+            if (!found.samples().isEmpty()) {
+                Files.writeString(results.resolve(part + ".md"), Tables.raw(part, found));
+            }
+        }
+        Map<String, String> tables = Tables.of(all.get(0), all.get(1), all.get(2), all.get(3));
+        for (Path page : pages) {
+            Files.writeString(page, fill(page, tables));
+        }
+        Files.writeString(
+                docs.resolve("performance/summary.svg"), Chart.of(Headline.all(all.get(0), all.get(1), all.get(2))));
+        return 0;
+    }
+
+    private static String fill(Path page, Map<String, String> tables) throws IOException {
+        return MARKED.matcher(Files.readString(page)).replaceAll(marked -> {
+            String table = tables.get(marked.group(1));
+            if (table == null) {
+                throw new IllegalArgumentException(page + " names the unknown table " + marked.group(1));
+            }
+            return Matcher.quoteReplacement("<!-- table " + marked.group(1) + " -->\n\n" + table + "\n<!-- end -->");
+        });
+    }
+}

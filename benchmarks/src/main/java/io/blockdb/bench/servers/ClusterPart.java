@@ -1,0 +1,137 @@
+package io.blockdb.bench.servers;
+
+import io.blockdb.bench.load.FirstWrite;
+import io.blockdb.bench.load.Protocol;
+import io.blockdb.bench.load.Traffic;
+import io.blockdb.bench.run.Figure;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Measures three members on this machine. What ends a member comes last, because a new JVM has compiled nothing. */
+@Command(name = "cluster", description = "Measures three members beside three of etcd, on the loopback.")
+public final class ClusterPart extends ServersPart {
+    // Groups and systems in the results.
+    public static final String EARLY = "after ten seconds";
+    public static final String WITH_SHARDS = "shards";
+    public static final String CATCH_UP = "catching up";
+    public static final String KILL = "failover";
+    public static final String SINGLE = "one server, gRPC";
+    public static final String FOUR_SHARDS = "four shards, gRPC";
+
+    private static final int MEMBERS = 3;
+
+    /** Longer than the heartbeat interval of both systems, so that kills come at any point of it. */
+    private static final int KILL_MOMENT_MILLIS = 200;
+
+    // The seconds that the later phases need, at most.
+    private static final double SHARDS_SECONDS = 140;
+    private static final double CATCH_UP_SECONDS = 90;
+    private static final double KILL_SECONDS = 20;
+
+    @Option(names = "--kills", description = "The most leaders to kill (default ${DEFAULT-VALUE}).")
+    private int kills = 5;
+
+    @Option(names = "--behind", description = "Megabytes that a follower misses (default ${DEFAULT-VALUE}).")
+    private int behind = 1000;
+
+    public ClusterPart() {
+        super("cluster", 11, 1.4, 140);
+    }
+
+    @Override
+    void compare() throws Exception {
+        Contender etcd = new Contender(ETCD, startEtcd(MEMBERS), Protocol.ETCD);
+        Contender grpc = new Contender(GRPC, startBlockDb(MEMBERS, 1), Protocol.GRPC);
+        for (Contender contender : List.of(grpc, etcd)) {
+            sample(EARLY, Step.PUT_16.title(), contender.name(), 1, () -> early(contender));
+            contender.fill();
+        }
+        attempt(BESIDE_ETCD, () -> besideEtcd(etcd, grpc));
+        attempt(WITH_SHARDS, () -> shards(grpc));
+        if (behind > 0) {
+            sample(
+                    CATCH_UP,
+                    "a follower catches up beside writes",
+                    GRPC,
+                    1,
+                    () -> FollowerReturn.measure(grpc, (int) scaled(behind, 10), 2 * seconds()));
+        }
+        for (int kill = 1; kill <= scaled(kills, 1) && secondsLeft() > KILL_SECONDS; kill++) {
+            for (Contender contender : turns(List.of(etcd, grpc), kill)) {
+                sample(
+                        KILL,
+                        "from killing the leader to the next write",
+                        contender.name(),
+                        kill,
+                        () -> kill(contender));
+            }
+        }
+    }
+
+    /** Measures a new cluster after its first ten seconds of load. */
+    private Map<Figure, Double> early(Contender contender) throws IOException, InterruptedException {
+        try (Traffic traffic =
+                contender.traffic(Step.PUT_16, contender.members().leader())) {
+            traffic.run(scaled(10, 1));
+        }
+        return contender.measure(Step.PUT_16, seconds());
+    }
+
+    private void besideEtcd(Contender etcd, Contender grpc) throws Exception {
+        try (Members alone = startBlockDb(1, 1)) {
+            List<Contender> three = List.of(etcd, grpc, new Contender(HTTP, grpc.members(), Protocol.HTTP));
+            List<Contender> four = new ArrayList<>(three);
+            four.add(new Contender(SINGLE, alone, Protocol.GRPC));
+            List<Row> rows = new ArrayList<>(rows(three, Step.PUT_ALONE));
+            rows.addAll(rows(four, Step.PUT_16));
+            rows.addAll(rows(three, Step.PUT_SPREAD, Step.PUT_FOLLOWING));
+            rows.addAll(rows(four, Step.PUT_64, Step.PUT_256, Step.BATCH));
+            rows.addAll(rows(three, Step.TRANSACTION, Step.GET_LINEARIZABLE, Step.GET_EVENTUAL));
+            warmUp("three members", grpc.members(), rows, 1);
+            warmUp("one server", alone, rows, 0.15);
+            runOnce(etcd.members(), rows);
+            rounds(SHARDS_SECONDS + CATCH_UP_SECONDS + 2 * KILL_SECONDS, round -> takeTurns(BESIDE_ETCD, rows, round));
+        }
+    }
+
+    private void shards(Contender oneLedger) throws Exception {
+        if (rows(List.of(), Step.PUT_SPREAD_64, Step.TRANSACTION_SPREAD_64).isEmpty()) {
+            return;
+        }
+        try (Members sharded = startBlockDb(MEMBERS, Contender.SHARDS)) {
+            sharded.awaitBalance();
+            List<Row> rows = rows(
+                    List.of(oneLedger, new Contender(FOUR_SHARDS, sharded, Protocol.GRPC)),
+                    Step.PUT_SPREAD_64,
+                    Step.TRANSACTION_SPREAD_64);
+            warmUp("three members with four shards", sharded, rows, 0.6);
+            runOnce(oneLedger.members(), rows);
+            rounds(CATCH_UP_SECONDS + 3 * KILL_SECONDS, round -> takeTurns(WITH_SHARDS, rows, round));
+        }
+    }
+
+    /** Kills the leader and measures until the next acknowledged write. Afterwards all members serve again. */
+    private Map<Figure, Double> kill(Contender contender) throws IOException, InterruptedException {
+        settle();
+        Members members = contender.members();
+        int leader = members.leader();
+        List<InetSocketAddress> survivors = new ArrayList<>(members.addresses(contender.protocol()));
+        survivors.remove(leader);
+        Thread.sleep(ThreadLocalRandom.current().nextInt(KILL_MOMENT_MILLIS));
+        long killed = System.nanoTime();
+        members.kill(leader);
+        try {
+            FirstWrite.await(survivors, contender.protocol(), Contender.fresh());
+            return Map.of(Figure.MICROS, (System.nanoTime() - killed) / 1e3);
+        } finally {
+            members.restart(leader);
+            members.awaitServing(leader);
+        }
+    }
+}

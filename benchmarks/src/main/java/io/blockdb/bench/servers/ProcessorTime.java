@@ -1,0 +1,53 @@
+package io.blockdb.bench.servers;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The processor time that processes have used so far, in nanoseconds. It includes the kernel's work for them. */
+final class ProcessorTime {
+    /** Linux counts in hundredths of a second. */
+    private static final long TICK_NANOS = 10_000_000;
+
+    /** Where user time and system time are in a thread's {@code stat}, counted from the field after its name. */
+    private static final int USER = 11;
+
+    private static final int SYSTEM = 12;
+
+    private ProcessorTime() {}
+
+    static long of(ProcessHandle process) {
+        return process.info().totalCpuDuration().map(Duration::toNanos).orElse(0L);
+    }
+
+    static long of(List<ProcessHandle> processes) {
+        return processes.stream().mapToLong(ProcessorTime::of).sum();
+    }
+
+    /** The time of the JIT compilers' threads. */
+    static long ofCompilers(List<ProcessHandle> processes) throws IOException {
+        long nanos = 0;
+        for (ProcessHandle process : processes) {
+            try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
+                nanos += threads.mapToLong(ProcessorTime::ifCompiler).sum();
+            }
+        }
+        return nanos;
+    }
+
+    private static long ifCompiler(Path thread) {
+        try {
+            String stat = Files.readString(thread.resolve("stat"));
+            if (!stat.contains(" CompilerThre")) {
+                return 0;
+            }
+            String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
+            return (Long.parseLong(fields[USER]) + Long.parseLong(fields[SYSTEM])) * TICK_NANOS;
+        } catch (IOException e) {
+            return 0; // The thread has ended.
+        }
+    }
+}

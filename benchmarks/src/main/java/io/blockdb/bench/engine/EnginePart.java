@@ -39,7 +39,7 @@ public final class EnginePart extends Part {
     private long small = 500_000;
 
     @Option(names = "--large", description = "Entries with values of 1 KiB, or 0 (default ${DEFAULT-VALUE}).")
-    private long large = 150_000;
+    private long large = 300_000;
 
     @Option(
             names = "--page-cache",
@@ -112,9 +112,9 @@ public final class EnginePart extends Part {
     /** Runs all workloads briefly, so that the JVM compiles them for both sizes of values. */
     private void warmUp(WorkerProcess worker) throws IOException {
         for (int valueSize : new int[] {1024, 100}) {
-            long entries = scaled(valueSize == 100 ? small : large) / 4;
+            long entries = scaled(valueSize == 100 ? small : large) / 5;
             for (Workload workload : entries == 0 ? Set.<Workload>of() : workloads(valueSize)) {
-                double limit = scaled(workload.timed() ? 0.2 : 0.4, 0.02);
+                double limit = scaled(workload.timed() ? 0.3 : 0.4, 0.02);
                 worker.run(EngineSettings.of(valueSize, CACHE_BYTES), entries, workload, limit);
             }
         }

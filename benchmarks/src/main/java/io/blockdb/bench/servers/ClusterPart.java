@@ -30,7 +30,7 @@ public final class ClusterPart extends ServersPart {
     private static final int KILL_MOMENT_MILLIS = 200;
 
     // The seconds that the later phases need, at most.
-    private static final double SHARDS_SECONDS = 140;
+    private static final double SHARDS_SECONDS = 120;
     private static final double CATCH_UP_SECONDS = 90;
     private static final double KILL_SECONDS = 20;
 
@@ -41,7 +41,7 @@ public final class ClusterPart extends ServersPart {
     private int behind = 1000;
 
     public ClusterPart() {
-        super("cluster", 11, 1.4, 140);
+        super("cluster", 11, 1.2, 110);
     }
 
     @Override
@@ -85,7 +85,8 @@ public final class ClusterPart extends ServersPart {
 
     private void besideEtcd(Contender etcd, Contender grpc) throws Exception {
         try (Members alone = startBlockDb(1, 1)) {
-            List<Contender> three = List.of(etcd, grpc, new Contender(HTTP, grpc.members(), Protocol.HTTP));
+            Contender http = new Contender(HTTP, grpc.members(), Protocol.HTTP);
+            List<Contender> three = List.of(etcd, grpc, http);
             List<Contender> four = new ArrayList<>(three);
             four.add(new Contender(SINGLE, alone, Protocol.GRPC));
             List<Row> rows = new ArrayList<>(rows(three, Step.PUT_ALONE));
@@ -93,8 +94,12 @@ public final class ClusterPart extends ServersPart {
             rows.addAll(rows(three, Step.PUT_SPREAD, Step.PUT_FOLLOWING));
             rows.addAll(rows(four, Step.PUT_64, Step.PUT_256, Step.BATCH));
             rows.addAll(rows(three, Step.TRANSACTION, Step.GET_LINEARIZABLE, Step.GET_EVENTUAL));
+            for (Row row : rows(three, Step.PUT_FOLLOWING)) {
+                // The client's code is compiled in this JVM, which the warm-up of the members does not watch.
+                attempt("the warm-up of the Java client", () -> http.measure(row.step(), scaled(12, 0.3)));
+            }
             warmUp("three members", grpc.members(), rows, 1);
-            warmUp("one server", alone, rows, 0.15);
+            warmUp("one server", alone, rows, 0.14);
             runOnce(etcd.members(), rows);
             rounds(SHARDS_SECONDS + CATCH_UP_SECONDS + 2 * KILL_SECONDS, round -> takeTurns(BESIDE_ETCD, rows, round));
         }

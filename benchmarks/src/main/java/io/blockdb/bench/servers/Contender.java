@@ -85,12 +85,12 @@ record Contender(String name, Members members, Protocol protocol) {
             ofAll += ProcessorTime.of(all);
 
             Histogram times = answers.nanos();
-            if (answers.refused() > times.getTotalCount() * REFUSED_MAX) {
+            if (times.getTotalCount() == 0 || answers.refused() > times.getTotalCount() * REFUSED_MAX) {
                 throw new IOException("%,d requests were refused, and %,d served"
                         .formatted(answers.refused(), times.getTotalCount()));
             }
             double entries = (double) times.getTotalCount() * step.work.entries();
-            double thousands = Math.max(1, entries) * 1e3;
+            double thousands = entries * 1e3;
             Map<Figure, Double> figures = new EnumMap<>(Figure.class);
             figures.put(Figure.PER_SECOND, entries * 1e9 / nanos);
             figures.put(Figure.P50_MICROS, times.getValueAtPercentile(50) / 1e3);

@@ -27,6 +27,9 @@ final class Session implements AutoCloseable {
     /** The unmeasured time before reads, as a part of the measured time. */
     private static final double LEAD_IN = 0.4;
 
+    private static final int LEAD_INS_MAX = 5;
+    private static final double OTHER_CORES_MAX = 0.25;
+
     /** User data that fills a memtable, as a fraction of its size. The rest is overhead. */
     private static final double MEMTABLE_SHARE = 0.7;
 
@@ -178,7 +181,7 @@ final class Session implements AutoCloseable {
     private void warmUp(Workload workload, double seconds) throws Exception {
         boolean compacted;
         do {
-            Load.run(workload.threads(), Long.MAX_VALUE, seconds * LEAD_IN, reading(workload));
+            leadIn(workload, seconds * LEAD_IN);
             compacted = false;
             while (engine().isCompacting()) {
                 compacted = true;
@@ -190,6 +193,18 @@ final class Session implements AutoCloseable {
                 engine().scan(); // The caches lack the new files.
             }
         } while (compacted);
+    }
+
+    /** Reads for some time, and a few times more while other threads are busy, such as the JIT compiler's. */
+    private void leadIn(Workload workload, double seconds) throws Exception {
+        for (int i = 0; i < LEAD_INS_MAX; i++) {
+            long before = Machine.processorNanos();
+            long nanos = Load.run(workload.threads(), Long.MAX_VALUE, seconds, reading(workload))
+                    .nanos();
+            if (Machine.processorNanos() - before < nanos * (workload.threads() + OTHER_CORES_MAX)) {
+                return;
+            }
+        }
     }
 
     private Load.OperationSource reading(Workload workload) {

@@ -43,7 +43,7 @@ final class Chart {
         svg.append(STYLE);
         add("<rect class='ground' width='%d' height='%d' rx='6'/>", WIDTH, height);
         text("head", 16, 24, "start", "How many times as fast BlockDB is");
-        text("note", 16, 44, "start", "Bar: the median round. Line: the lowest to the highest.");
+        text("note", 16, 44, "start", "Bar: median. Line: lowest to highest round.");
         text("note", MIDDLE - 12, 24, "end", "← slower");
         text("note", MIDDLE + 12, 24, "start", "faster →");
         text("note", WIDTH - 16, 44, "end", "median");
@@ -69,7 +69,7 @@ final class Chart {
     private void bar(Headline row, int y) {
         Spread speed = row.speed();
         text("row", 28, y + 4, "start", row.title());
-        text("head", WIDTH - 16, y + 4, "end", speed.isEmpty() ? "not measured" : Figures.ratio(speed.median()));
+        text("head", WIDTH - 16, y + 4, "end", Figures.ratio(speed.median()));
         if (!speed.isEmpty()) {
             long x = x(speed.median());
             add(

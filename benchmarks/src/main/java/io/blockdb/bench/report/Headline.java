@@ -22,6 +22,7 @@ record Headline(String section, String title, Measured row, String own, String r
                 embedded(engine, EngineKind.ROCKSDB, Workload.FILLRANDOM, EnginePart.LARGE_VALUES),
                 embedded(engine, EngineKind.ROCKSDB, Workload.READRANDOM, EnginePart.SMALL_VALUES),
                 embedded(engine, EngineKind.ROCKSDB, Workload.READRANDOM, EnginePart.BEYOND_CACHE),
+                embedded(engine, EngineKind.LMDB, Workload.FILLSYNC, EnginePart.SMALL_VALUES),
                 embedded(engine, EngineKind.LMDB, Workload.FILLRANDOM, EnginePart.SMALL_VALUES),
                 embedded(engine, EngineKind.LMDB, Workload.READRANDOM, EnginePart.SMALL_VALUES),
                 embedded(engine, EngineKind.LMDB, Workload.READWHILEWRITING, EnginePart.SMALL_VALUES),

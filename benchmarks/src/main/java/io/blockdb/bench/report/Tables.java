@@ -81,7 +81,7 @@ final class Tables {
         }
         return results.facts().entrySet().stream()
                         .map(fact -> fact.getKey() + ": " + fact.getValue())
-                        .collect(Collectors.joining("; ", "This run had " + rounds(results) + " rounds; ", ".\n"))
+                        .collect(Collectors.joining("; ", "Rounds: " + rounds(results) + "; ", ".\n"))
                 + results.gaps().stream()
                         .map(gap -> "\nNot measured: `" + gap.replaceAll("[`\\s]+", " ") + "`\n")
                         .collect(Collectors.joining());

@@ -36,6 +36,9 @@ record Contender(String name, Members members, Protocol protocol) {
     /** A measurement fails if a larger part of its requests is refused. */
     private static final double REFUSED_MAX = 0.01;
 
+    /** A measurement without any answer goes on for so long. */
+    private static final long STALL_NANOS = 10_000_000_000L;
+
     /** Keys that no server has yet. */
     static Entries fresh() {
         return Entries.fresh(SETS.incrementAndGet());
@@ -78,7 +81,11 @@ record Contender(String name, Members members, Protocol protocol) {
             long ofLeader = -ProcessorTime.of(all.get(leader));
             long ofClient = -Machine.processorNanos();
             long begun = System.nanoTime();
-            Traffic.Answers answers = traffic.run(seconds);
+            Traffic.Answers answers;
+            do {
+                answers = traffic.run(seconds);
+            } while (answers.nanos().getTotalCount() + answers.refused() == 0
+                    && System.nanoTime() - begun < STALL_NANOS);
             long nanos = System.nanoTime() - begun;
             ofClient += Machine.processorNanos();
             ofLeader += ProcessorTime.of(all.get(leader));

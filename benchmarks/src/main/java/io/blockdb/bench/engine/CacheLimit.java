@@ -30,6 +30,7 @@ final class CacheLimit implements AutoCloseable {
         Optional<String> own = cgroup(ProcessHandle.current(), "memory");
         if (own.isPresent()) {
             Path made = Files.createDirectory(Path.of(ROOT + "/memory" + own.get(), name));
+            made.toFile().deleteOnExit(); // If the run is interrupted.
             child = made;
             launcher = List.of("sh", "-c", "echo $$ > \"$0\"/cgroup.procs && exec \"$@\"", made.toString());
         } else {

@@ -59,7 +59,7 @@ public final class EnginePart extends Part {
     private final List<WorkerProcess> workers = new ArrayList<>();
 
     public EnginePart() {
-        super("engine", 9);
+        super("engine", 9.5);
     }
 
     @Override
@@ -114,7 +114,7 @@ public final class EnginePart extends Part {
         for (int valueSize : new int[] {1024, 100}) {
             long entries = scaled(valueSize == 100 ? small : large) / 5;
             for (Workload workload : entries == 0 ? Set.<Workload>of() : workloads(valueSize)) {
-                double limit = scaled(workload.timed() ? 0.3 : 0.4, 0.02);
+                double limit = scaled(workload == Workload.READWHILEWRITING ? 1 : 0.35, 0.02);
                 worker.run(EngineSettings.of(valueSize, CACHE_BYTES), entries, workload, limit);
             }
         }

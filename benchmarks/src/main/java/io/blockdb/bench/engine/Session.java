@@ -154,13 +154,15 @@ final class Session implements AutoCloseable {
     }
 
     private Map<Figure, Double> readWhileWriting(double seconds) throws Exception {
-        warmUp(Workload.READRANDOM, seconds);
+        warmUp(Workload.READRANDOM, seconds / 2);
         AtomicBoolean done = new AtomicBoolean();
         FutureTask<Load.Result> writer =
-                new FutureTask<>(() -> Load.run(1, Long.MAX_VALUE, 2 * seconds, done, thread -> this::overwrite));
+                new FutureTask<>(() -> Load.run(1, Long.MAX_VALUE, 3 * seconds, done, thread -> this::overwrite));
         new Thread(writer, "writer").start();
         Map<Figure, Double> figures;
         try {
+            // Reads beside a writer take paths that the JVM has not compiled yet.
+            Load.run(1, Long.MAX_VALUE, seconds, reading(Workload.READRANDOM));
             figures = measure(1, Long.MAX_VALUE, seconds, reading(Workload.READRANDOM));
         } finally {
             done.set(true);

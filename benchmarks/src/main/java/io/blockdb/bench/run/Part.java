@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Timer;
 import java.util.TimerTask;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -112,8 +113,11 @@ public abstract class Part implements Callable<Integer> {
 
     /** Runs when the process ends early. */
     private void clean() {
-        ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
-        System.err.println("The part has ended early. Its data remains in " + directory());
+        List<ProcessHandle> children = ProcessHandle.current().descendants().toList();
+        children.forEach(ProcessHandle::destroyForcibly);
+        children.forEach(child ->
+                child.onExit().completeOnTimeout(child, 1, TimeUnit.SECONDS).join());
+        System.err.println("The part has ended early. The next run deletes its data in " + directory());
     }
 
     /** A directory that is empty at the start, and is deleted at the end. */

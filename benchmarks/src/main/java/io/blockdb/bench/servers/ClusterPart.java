@@ -62,7 +62,7 @@ public final class ClusterPart extends ServersPart {
                     1,
                     () -> FollowerReturn.measure(grpc, (int) scaled(behind, 10), 2 * seconds()));
         }
-        for (int kill = 1; kill <= scaled(kills, 1) && secondsLeft() > KILL_SECONDS; kill++) {
+        for (int kill = 1; kill <= scaled(kills, Math.min(kills, 1)) && secondsLeft() > KILL_SECONDS; kill++) {
             for (Contender contender : turns(List.of(etcd, grpc), kill)) {
                 sample(
                         KILL,

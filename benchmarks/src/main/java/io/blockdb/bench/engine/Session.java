@@ -108,7 +108,6 @@ final class Session implements AutoCloseable {
     private Map<Figure, Double> fill(Workload workload, double seconds) throws Exception {
         close();
         Directories.fresh(directory);
-        Child.sync();
         generation = 0;
         ordered = workload == Workload.FILLSEQ || (workload == Workload.LOAD && options.engine() != EngineKind.BLOCKDB);
         Engine target = options.engine().open(directory, options.settings().forFill(workload, ordered));

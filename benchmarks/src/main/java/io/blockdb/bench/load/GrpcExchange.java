@@ -63,7 +63,7 @@ final class GrpcExchange implements Exchange {
                 for (int i = 0; i < work.entries(); i++) {
                     batch.bytes(0x12, get.length() + 2).add(get).bytes(0x20, 1);
                 }
-                yield new GrpcExchange(service + "Batch", batch, work);
+                yield new GrpcExchange(service + "Batch", batch.repeatKeysAfter(work.entries()), work);
             }
             case GET_LINEARIZABLE -> new GrpcExchange(service + "Get", get, work);
             case GET_EVENTUAL -> new GrpcExchange(service + "Get", get.bytes(0x1a, 2, 0x08, 4), work);
@@ -111,7 +111,7 @@ final class GrpcExchange implements Exchange {
                     // The version of an absent key is 0.
                     message.bytes(0x0a, compare, 0x1a, Entries.KEY_BYTES).key().bytes(0x20, 0);
                 }
-                puts(message, work.entries());
+                puts(message.repeatKeysAfter(work.entries()), work.entries());
             }
             case GET_LINEARIZABLE -> message = range.key();
             case GET_EVENTUAL -> message = range.key().bytes(0x38, 1);

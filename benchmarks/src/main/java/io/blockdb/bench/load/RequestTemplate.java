@@ -12,6 +12,7 @@ final class RequestTemplate {
     private final List<Integer> keys = new ArrayList<>();
     private final List<Integer> values = new ArrayList<>();
     private byte[] bytes = {};
+    private int distinctKeys = Integer.MAX_VALUE;
 
     RequestTemplate text(String text) {
         building.writeBytes(text.getBytes(StandardCharsets.US_ASCII));
@@ -48,6 +49,12 @@ final class RequestTemplate {
         return this;
     }
 
+    /** Only the first keys of a request are new. The later ones repeat them, in their order. */
+    RequestTemplate repeatKeysAfter(int count) {
+        distinctKeys = count;
+        return this;
+    }
+
     int length() {
         return building.size();
     }
@@ -59,8 +66,12 @@ final class RequestTemplate {
         }
         int begin = out.position();
         out.put(bytes);
-        for (int at : keys) {
-            entries.key(out, begin + at);
+        for (int i = 0; i < keys.size(); i++) {
+            if (i < distinctKeys) {
+                entries.key(out, begin + keys.get(i));
+            } else {
+                out.put(begin + keys.get(i), out, begin + keys.get(i - distinctKeys), Entries.KEY_BYTES);
+            }
         }
         for (int at : values) {
             entries.value(out, begin + at);

@@ -124,6 +124,16 @@ class ExchangeTest {
     }
 
     @Test
+    void aTransactionPutsTheKeysOfItsConditions() {
+        for (Protocol protocol : List.of(Protocol.ETCD, Protocol.GRPC)) {
+            String request = request(protocol.exchange(Work.TRANSACTION), Entries.fresh(1));
+            Entries expected = Entries.fresh(1);
+            assertEquals(3, request.split(key(expected), -1).length, request);
+            assertEquals(3, request.split(key(expected), -1).length, request);
+        }
+    }
+
+    @Test
     void getsAskForKeysThatWerePut() {
         Set<String> put = new HashSet<>();
         Entries fresh = Entries.fresh(7);

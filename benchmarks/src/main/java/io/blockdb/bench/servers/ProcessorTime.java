@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 
 /** The processor time that processes have used so far, in nanoseconds. It includes the kernel's work for them. */
@@ -27,15 +29,22 @@ final class ProcessorTime {
         return processes.stream().mapToLong(ProcessorTime::of).sum();
     }
 
-    /** The time of the JIT compilers' threads. */
-    static long ofCompilers(List<ProcessHandle> processes) throws IOException {
-        long nanos = 0;
+    /** The time of each thread of the JIT compilers. A JVM with many cores ends those that are idle. */
+    static Map<Path, Long> ofCompilers(List<ProcessHandle> processes) throws IOException {
+        Map<Path, Long> nanos = new HashMap<>();
         for (ProcessHandle process : processes) {
             try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
-                nanos += threads.mapToLong(ProcessorTime::ifCompiler).sum();
+                threads.forEach(thread -> nanos.put(thread, ifCompiler(thread)));
             }
         }
         return nanos;
+    }
+
+    /** What those threads have used since. */
+    static long ofCompilersSince(Map<Path, Long> before, List<ProcessHandle> processes) throws IOException {
+        return ofCompilers(processes).entrySet().stream()
+                .mapToLong(now -> Math.max(0, now.getValue() - before.getOrDefault(now.getKey(), 0L)))
+                .sum();
     }
 
     private static long ifCompiler(Path thread) {

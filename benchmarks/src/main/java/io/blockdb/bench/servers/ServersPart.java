@@ -168,9 +168,9 @@ public abstract class ServersPart extends Part {
             do {
                 long passBegun = System.nanoTime();
                 long all = ProcessorTime.of(processes);
-                long compilers = ProcessorTime.ofCompilers(processes);
+                Map<Path, Long> compilers = ProcessorTime.ofCompilers(processes);
                 runOnce(members, rows);
-                compiling = (ProcessorTime.ofCompilers(processes) - compilers)
+                compiling = ProcessorTime.ofCompilersSince(compilers, processes)
                         / (double) Math.max(1, ProcessorTime.of(processes) - all);
                 pass = System.nanoTime() - passBegun;
             } while (compiling > COMPILERS_IDLE && System.nanoTime() + pass < end);

@@ -12,6 +12,7 @@ final class RequestTemplate {
     private final List<Integer> keys = new ArrayList<>();
     private final List<Integer> values = new ArrayList<>();
     private byte[] bytes = {};
+    private int distinctKeys = Integer.MAX_VALUE;
 
     RequestTemplate text(String text) {
         building.writeBytes(text.getBytes(StandardCharsets.US_ASCII));
@@ -28,14 +29,14 @@ final class RequestTemplate {
     /** Leaves room for a key. */
     RequestTemplate key() {
         keys.add(building.size());
-        building.writeBytes(new byte[ClusterEntries.KEY_BYTES]);
+        building.writeBytes(new byte[Entries.KEY_BYTES]);
         return this;
     }
 
     /** Leaves room for a value. */
     RequestTemplate value() {
         values.add(building.size());
-        building.writeBytes(new byte[ClusterEntries.VALUE_BYTES]);
+        building.writeBytes(new byte[Entries.VALUE_BYTES]);
         return this;
     }
 
@@ -48,19 +49,29 @@ final class RequestTemplate {
         return this;
     }
 
+    /** Only the first keys of a request are new. The later ones repeat them, in their order. */
+    RequestTemplate repeatKeysAfter(int count) {
+        distinctKeys = count;
+        return this;
+    }
+
     int length() {
         return building.size();
     }
 
     /** Writes a request with the next entries. */
-    void write(ByteBuffer out, ClusterEntries entries) {
+    void write(ByteBuffer out, Entries entries) {
         if (bytes.length != building.size()) {
             bytes = building.toByteArray();
         }
         int begin = out.position();
         out.put(bytes);
-        for (int at : keys) {
-            entries.key(out, begin + at);
+        for (int i = 0; i < keys.size(); i++) {
+            if (i < distinctKeys) {
+                entries.key(out, begin + keys.get(i));
+            } else {
+                out.put(begin + keys.get(i), out, begin + keys.get(i - distinctKeys), Entries.KEY_BYTES);
+            }
         }
         for (int at : values) {
             entries.value(out, begin + at);

@@ -77,7 +77,7 @@ class ArchitectureTest {
 
     /** For each package, the third-party packages that it may use in addition to {@link #ANYWHERE}. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
-            Map.entry("io", List.of("net.openhft..", "com.sun.nio.file..")),
+            Map.entry("io", List.of("net.openhft..", "com.sun.nio.file..", "com.sun.management..")),
             Map.entry("evidence", List.of("com.fasterxml.jackson.core..")),
             Map.entry("input", List.of("com.fasterxml.jackson.core..")),
             Map.entry("rows", List.of("com.fasterxml.jackson.core..")),

@@ -1,7 +1,9 @@
 package io.blockdb.io;
 
+import com.sun.management.OperatingSystemMXBean;
 import java.io.File;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -186,6 +188,17 @@ public final class DiskFileSystem implements FileSystem {
             bytes = Files.getFileStore(path).getUsableSpace();
         }
         return bytes < 0 ? Long.MAX_VALUE : bytes;
+    }
+
+    /** The memory of the machine or container, without the heap. */
+    @Override
+    public long cacheBytesMax() {
+        // A program may run on a JDK that was cut down.
+        if (ModuleLayer.boot().findModule("jdk.management").isPresent()
+                && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
+            return system.getTotalMemorySize() - Runtime.getRuntime().totalMemory();
+        }
+        return Long.MAX_VALUE;
     }
 
     @Override

@@ -39,6 +39,11 @@ public interface FileSystem {
     /** Maps a whole file for reading. The file must not be empty, and must not grow any more. */
     MappedFile map(Path file) throws IOException;
 
+    /** The most bytes of files that the operating system can keep in memory for this process. */
+    default long cacheBytesMax() {
+        return Long.MAX_VALUE;
+    }
+
     /** Whether there is a file or directory with this name. */
     boolean exists(Path path) throws IOException;
 

@@ -8,6 +8,7 @@ import io.blockdb.io.FileSystem;
 import io.blockdb.io.MappedFile;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.UncachedFile;
+import io.blockdb.ledger.SegmentPool.MapPolicy;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,9 +23,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Blocks are read with positional reads. Single values are also copied from a memory map after some reads, which
  * takes a fifth of the time of a system call. If the map does not contain the whole value or a page is missing, a
- * positional read is used.
- *
- * <p>Measured with 300,000 values of 1 KiB: a get takes 0.9 to 1.3 µs instead of 1.2 to 2.2, an entry of a scan 0.5 instead of 0.9.
+ * positional read is used. So it is in a ledger that is larger than the memory ({@link MapPolicy}).
  *
  * <p>A segment is shared, and its readers are counted: call {@link #acquire} before use and {@link #close} after it.
  * The pool that opened the segment retires it.
@@ -64,8 +63,8 @@ final class Segment implements Closeable {
     @GuardedBy("this")
     private final List<MappedFile> maps = new ArrayList<>();
 
-    /** Whether an attempt to map the file failed. */
-    private volatile boolean unmappable;
+    /** Null if this segment is not mapped: it is not shared, or an attempt has failed. */
+    private volatile @Nullable MapPolicy policy;
 
     @GuardedBy("this")
     private boolean closed;
@@ -78,10 +77,12 @@ final class Segment implements Closeable {
         this.file = file;
     }
 
-    /** Opens a segment, checks its header, and acquires it for the caller. */
-    static Segment open(FileSystem fileSystem, Path directory, long number) throws IOException {
+    /** Opens a segment that may be mapped, checks its header, and acquires it for the caller. */
+    static Segment open(FileSystem fileSystem, Path directory, long number, MapPolicy policy) throws IOException {
         Path path = directory.resolve(SegmentFormat.fileName(number));
-        return open(fileSystem, path, displayName(number), number, fileSystem.openForReading(path));
+        Segment segment = open(fileSystem, path, displayName(number), number, fileSystem.openForReading(path));
+        segment.policy = policy;
+        return segment;
     }
 
     /**
@@ -180,12 +181,13 @@ final class Segment implements Closeable {
     /** A map that contains these bytes, or null. It may be used until the segment is released. */
     @Nullable
     MappedFile mapWith(long offset, int length) {
-        if (unmappable) {
+        MapPolicy deciding = policy;
+        if (deciding == null || !deciding.usesMaps()) {
             return null;
         }
         MappedFile mapped = map;
         if (mapped == null ? ++valuesRead > VALUES_BEFORE_MAP : offset >= mapped.size() + GROWTH_BEFORE_MAP) {
-            mapped = mapAgain(mapped);
+            mapped = mapAgain(mapped, deciding);
         }
         return mapped == null || offset + length > mapped.size() ? null : mapped;
     }
@@ -204,14 +206,17 @@ final class Segment implements Closeable {
         }
     }
 
-    private synchronized @Nullable MappedFile mapAgain(@Nullable MappedFile over) {
+    private synchronized @Nullable MappedFile mapAgain(@Nullable MappedFile over, MapPolicy deciding) {
         if (map == over) {
             try {
+                if (!deciding.review()) {
+                    return null;
+                }
                 MappedFile mapped = fileSystem.map(path);
                 maps.add(mapped);
                 map = mapped;
             } catch (IOException e) {
-                unmappable = true;
+                policy = null;
                 LOG.warn("{} cannot be mapped, so its values are read with system calls: {}", name, e.toString());
             }
         }

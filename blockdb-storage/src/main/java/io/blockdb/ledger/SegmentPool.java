@@ -1,5 +1,6 @@
 package io.blockdb.ledger;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
@@ -21,6 +22,7 @@ final class SegmentPool implements AutoCloseable {
     private final FileSystem fileSystem;
     private final Path directory;
     private final int openMax;
+    private final MapPolicy mapPolicy = new MapPolicy();
     private final Map<Long, Segment> open = new ConcurrentHashMap<>();
     private final Map<Long, FrameIndex> indexes = new ConcurrentHashMap<>();
 
@@ -40,6 +42,34 @@ final class SegmentPool implements AutoCloseable {
         this.directory = directory;
         this.openMax = Math.max(2, openMax);
         this.last = last;
+    }
+
+    /**
+     * Decides whether values are read from maps. They are until the sealed segments are larger than the memory. When a
+     * page of a map is missing, the kernel also reads many pages around it. A positional read fetches only what it needs.
+     */
+    final class MapPolicy {
+        private volatile boolean outgrown;
+
+        @GuardedBy("this")
+        private long sealedSegments;
+
+        @GuardedBy("this")
+        private long sealedBytes;
+
+        /** Whether maps are used, as of the last {@link #review}. */
+        boolean usesMaps() {
+            return !outgrown;
+        }
+
+        /** Compares the ledger with the memory, and returns {@link #usesMaps}. Called before a segment is mapped. */
+        synchronized boolean review() throws IOException {
+            for (; sealedSegments + 1 < last; sealedSegments++) {
+                sealedBytes += fileSystem.size(directory.resolve(SegmentFormat.fileName(sealedSegments + 1)));
+            }
+            outgrown = sealedBytes > 0 && sealedBytes > fileSystem.cacheBytesMax();
+            return usesMaps();
+        }
     }
 
     /** Names in a ledger's directory, sorted; empty if the directory does not exist. */
@@ -110,7 +140,7 @@ final class SegmentPool implements AutoCloseable {
         while (open.size() >= openMax && evictIdle()) {
             // Close idle segments until there is room.
         }
-        Segment taken = Segment.open(fileSystem, directory, number);
+        Segment taken = Segment.open(fileSystem, directory, number, mapPolicy);
         indexes.putIfAbsent(number, new FrameIndex(taken.header()));
         open.put(number, taken);
         opened++;

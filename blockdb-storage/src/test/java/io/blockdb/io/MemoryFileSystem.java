@@ -92,6 +92,7 @@ public final class MemoryFileSystem implements FileSystem {
     private boolean readOnly;
     private boolean failedSyncMarksClean;
     private boolean linkable = true;
+    private volatile long cacheBytesMax = Long.MAX_VALUE;
 
     /** Creates a file system with only the root directory. */
     public MemoryFileSystem() {
@@ -439,6 +440,15 @@ public final class MemoryFileSystem implements FileSystem {
     public synchronized void syncDirectory(Path directory) throws IOException {
         begin(Operation.SYNC_DIRECTORY, directory);
         tree.directory(directory).sync();
+    }
+
+    public void setCacheBytesMax(long bytes) {
+        cacheBytesMax = bytes;
+    }
+
+    @Override
+    public long cacheBytesMax() {
+        return cacheBytesMax;
     }
 
     @Override

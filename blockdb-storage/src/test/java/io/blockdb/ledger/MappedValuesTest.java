@@ -58,6 +58,35 @@ class MappedValuesTest {
     }
 
     @Test
+    void ledgerThatOutgrowsTheMemoryIsNoLongerReadFromMaps() throws IOException {
+        fileSystem.setCacheBytesMax(100 << 10);
+        try (Ledger ledger = fixture.open(fileSystem, 40 << 10)) {
+            BlockEntry entry = fixture.entry("k", 1000, false, false);
+            ValuePlace early = append(ledger, entry);
+            append(ledger, fixture.entry("next", 2000, false, false));
+            assertTrue(isMappedAfterReads(ledger, early));
+
+            ValuePlace late = early;
+            while (ledger.survey().segments() < 5) {
+                late = append(ledger, fixture.entry("more", 3000, false, false));
+            }
+            append(ledger, fixture.entry("last", 3000, false, false));
+            assertFalse(isMappedAfterReads(ledger, late));
+            assertFalse(isMappedAfterReads(ledger, early));
+            LedgerFixture.assertSame(entry.value(), ledger.value(early));
+        }
+        fileSystem.assertNoOpenFiles();
+    }
+
+    private static boolean isMappedAfterReads(Ledger ledger, ValuePlace place) throws IOException {
+        ValueBatch batch = ledger.valueBatch();
+        for (int i = 0; i < READS; i++) {
+            batch.read(new ValuePlace[] {place}, 1);
+        }
+        return batch.reaches(place) && batch.take() != null;
+    }
+
+    @Test
     void damageIsFoundInAMapToo() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
             BlockEntry entry = fixture.entry("k", 1000, false, false);

@@ -62,17 +62,25 @@ final class BeyondCache {
         }
     }
 
-    /** Loads, and reads from memory so that the JVM compiles the reads. */
+    /** Loads, and reads so that the JVM compiles the reads. */
     private void load(Limited each) {
         part.sample(
                 EnginePart.LOADED, Workload.LOAD.title(), each.worker.engine().title(), 1, () -> {
                     Map<Figure, Double> figures = each.worker.run(SETTINGS, entries, Workload.LOAD, LOAD_SECONDS_MAX);
-                    for (Workload workload : READS) {
-                        each.worker.run(SETTINGS, entries, workload, seconds / 2);
-                    }
                     Child.sync();
+                    limit(each);
+                    for (Workload workload : READS) {
+                        each.worker.run(SETTINGS, entries, workload, seconds);
+                    }
                     return figures;
                 });
+    }
+
+    /** LMDB has no cache of its own, and gets that much more. */
+    private void limit(Limited each) throws IOException {
+        each.cgroup.limit(
+                each.worker.process().toHandle(),
+                cacheBytes + (each.worker.engine() == EngineKind.LMDB ? OWN_CACHE_BYTES : 0));
     }
 
     private void read(int round) {
@@ -81,8 +89,7 @@ final class BeyondCache {
                 EngineKind engine = each.worker.engine();
                 part.sample(EnginePart.BEYOND_CACHE, workload.title(), engine.title(), round, () -> {
                     ProcessHandle process = each.worker.process().toHandle();
-                    // LMDB has no cache of its own.
-                    each.cgroup.limit(process, cacheBytes + (engine == EngineKind.LMDB ? OWN_CACHE_BYTES : 0));
+                    limit(each);
                     Map<Figure, Double> figures = new EnumMap<>(each.worker.run(SETTINGS, entries, workload, seconds));
                     figures.put(Figure.CACHE_BYTES, (double) each.cgroup.cacheBytes(process));
                     return figures;

@@ -80,7 +80,7 @@ class OpenApiAnswersTest {
             about();
             new AskingAboutMembers(asking).everything(server);
             new AskingForState(asking).tooMuchEvidence();
-            badParameters();
+            new AskingWithBadParameters(asking, description).everything();
             bodies();
             asking.everywhere(406, request -> request.header("Accept: application/xml"));
             asking.everywhere(409, request -> request);
@@ -368,47 +368,6 @@ class OpenApiAnswersTest {
         ask("docsFile").with("file", "icon.svg").expect(200);
         ask("docsFile").with("file", "none").expect(404);
         ask("consoleFile").with("file", "none").expect(404);
-    }
-
-    /**
-     * Checks that every query parameter is used: an invalid value is refused with a message that names the parameter.
-     */
-    private void badParameters() throws IOException {
-        for (Description.Operation operation : description.operations().values()) {
-            for (Map<String, @Nullable Object> parameter : operation.parameters()) {
-                String name = String.valueOf(parameter.get("name"));
-                if ("query".equals(parameter.get("in")) && !operation.path().startsWith("/api/v1/auth/")) {
-                    Map<String, @Nullable Object> schema = description.schemas().resolved(parameter.get("schema"));
-                    badParameter(operation.id(), name, String.valueOf(schema.get("type")));
-                }
-            }
-        }
-        ask("block").with("height", "x").expect(400);
-    }
-
-    private void badParameter(String id, String name, String type) throws IOException {
-        if (name.equals("ledger")) {
-            Answer answer = ask(id).with(name, "00").expect(404);
-            assertTrue(answer.field("message").contains("on this server: it keeps"), answer::toString);
-            return;
-        }
-        Asking.Request request = ask(id);
-        if (id.equals("importFile")) {
-            request.with("format", "csv").with("key", "id").body("id,text\n1,a\n");
-        }
-        switch (name) {
-            case "prefix", "from", "to", "key" -> {
-                if (type.equals("string") && !id.equals("ingest") && !id.equals("importFile")) {
-                    request.with("encoding", "base64");
-                }
-                request.with(name, "{");
-            }
-            case "table", "refused", "file" -> request.with(name, "t".repeat(256));
-            default -> request.with(name, "no such thing");
-        }
-        Answer answer = request.expect(400);
-        // An import names its options as the command line does.
-        assertTrue(answer.field("message").replace('-', '_').contains(name), () -> id + " " + name + ": " + answer);
     }
 
     /** Checks that bodies accept exactly the fields in the description. */

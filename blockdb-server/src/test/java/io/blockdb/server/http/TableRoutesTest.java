@@ -153,7 +153,9 @@ class TableRoutesTest {
                 String body = "{\"value\": \"x\"}";
                 Answer answer = server.send("PUT", "/" + first + "/key/x", body);
                 assertEquals("NO_SUCH_PATH", answer.field("reason"), answer::toString);
-                assertEquals("OPTIONS", allowed(server, "/" + first + "/key/x"));
+                // Each path below /console could be a file.
+                String allowed = first.equals("console") ? "GET, HEAD, OPTIONS" : "OPTIONS";
+                assertEquals(allowed, allowed(server, "/" + first + "/key/x"));
             }
             assertEquals(404, server.get("/%61pi/keys").status());
             assertEquals("DELETE, GET, HEAD, OPTIONS, PUT", allowed(server, "/people/key/a/b"));

@@ -13,6 +13,7 @@ final class Parity {
             Pattern.compile("\\b[0-9a-f]{64}\\b"),
             Pattern.compile("\\b[0-9a-f]{32}\\b"),
             Pattern.compile("\\b[0-9a-f]{8}\\b"),
+            Pattern.compile("\\b[0-9a-f]{4}( [0-9a-f]{4}){7}\\b"),
             Pattern.compile("\\+[0-9a-f]{8}\\+[A-Za-z0-9+/=]{44}"),
             Pattern.compile("[A-Za-z0-9+/]{40,}={0,2}"),
             Pattern.compile("\\b1[0-9]{15}\\b"),

@@ -43,8 +43,8 @@ public final class KeyCommand extends BaseCommand {
             Column.text("node", "NODE"),
             Column.number("height", "ADDED"),
             Column.number("retired_at_height", "RETIRED"),
-            Column.text("fingerprint", "FINGERPRINT"),
-            Column.text("vkey", "VERIFIER KEY"));
+            Column.text("vkey", "VERIFIER KEY"),
+            Column.text("fingerprint", "FINGERPRINT"));
 
     @Mixin
     private LedgerOption ledger;
@@ -79,8 +79,8 @@ public final class KeyCommand extends BaseCommand {
                         key.node(),
                         key.height(),
                         key.active() ? null : key.retiredAtHeight(),
-                        Evidence.fingerprint(key.key()),
-                        key.key().toString());
+                        key.key().toString(),
+                        Evidence.fingerprint(key.key()));
             }
         }
         return ExitCode.DONE;

@@ -158,30 +158,6 @@
       </resource>
     </resources>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>lit-html</id>
-            <goals>
-              <goal>unpack</goal>
-            </goals>
-            <phase>generate-resources</phase>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>org.webjars.npm</groupId>
-                  <artifactId>lit-html</artifactId>
-                  <version>${lit-html.version}</version>
-                </artifactItem>
-              </artifactItems>
-              <includes>**/*.js</includes>
-              <outputDirectory>${project.build.directory}/webjars</outputDirectory>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <!-- Makes the classes of gRPC's messages from src/main/proto. Maven downloads the compiler. -->
       <plugin>
         <groupId>io.github.ascopes</groupId>
@@ -304,6 +280,24 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
+          <execution>
+            <id>lit-html</id>
+            <goals>
+              <goal>unpack</goal>
+            </goals>
+            <phase>generate-resources</phase>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.webjars.npm</groupId>
+                  <artifactId>lit-html</artifactId>
+                  <version>${lit-html.version}</version>
+                </artifactItem>
+              </artifactItems>
+              <includes>**/*.js</includes>
+              <outputDirectory>${project.build.directory}/webjars</outputDirectory>
+            </configuration>
+          </execution>
           <execution>
             <id>libraries</id>
             <goals>

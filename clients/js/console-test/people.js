@@ -113,4 +113,12 @@ test("every page is accessible in light and dark, and fits a phone", async (t) =
     }
     await mustBeAccessible(page, `#/${address}`);
   }
+  for (const [path, text] of [
+    ["/check", "Public key of the ledger"],
+    ["/docs", "/api/v1/evidence"],
+  ]) {
+    await page.goto(path);
+    await page.getByText(text).first().waitFor({ state: "attached" });
+    await mustBeAccessible(page, path);
+  }
 });

@@ -65,10 +65,10 @@ export async function settled(page) {
  * @param {string} address such as "table?table=payments"
  */
 export async function visit(page, address) {
-  if (page.url().endsWith(`/#/${address}`)) {
+  if (page.url().endsWith(`/console#/${address}`)) {
     await page.reload();
   } else {
-    await page.goto(`/#/${address}`);
+    await page.goto(`/console#/${address}`);
   }
   await settled(page);
 }

@@ -63,7 +63,7 @@ final class Port extends ServerConnector {
                     : task;
         }
 
-        /** The selector reads once in each round, so that no client keeps it from the others. It is told of what is left. */
+        /** The selector reads once in each round, so that no client keeps it from the others. The rest waits for the next. */
         @Override
         public int fill(ByteBuffer buffer) throws IOException {
             if (hasRead) {

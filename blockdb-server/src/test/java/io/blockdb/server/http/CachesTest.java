@@ -43,7 +43,7 @@ class CachesTest {
 
     @Test
     void everyAnswerSaysWhetherItMayBeKept() throws IOException {
-        List<String> pages = List.of("/", "/docs", "/ledger", "/check", "/openapi.json");
+        List<String> pages = List.of("/", "/console", "/docs", "/ledger", "/check", "/openapi.json");
         List<String> checkedEachTime = new ArrayList<>(pages);
         checkedEachTime.addAll(List.of("/api/v1/get/a", "/api/v1/get/a?raw=true"));
         for (String path : checkedEachTime) {

@@ -73,7 +73,7 @@ class DocsTest {
         assertTrue(
                 files.keySet()
                         .containsAll(Set.of(
-                                "/",
+                                "/console",
                                 "/check",
                                 "/docs/answer.js",
                                 "/console/parts.css",
@@ -93,7 +93,7 @@ class DocsTest {
                     assertFalse(text.contains(forbidden), path + " has " + forbidden);
                 }
                 assertFalse(hasAttributes(text), path + ": style or handlers in a template");
-            } else if (Set.of("/", "/docs", "/ledger").contains(path)) {
+            } else if (Set.of("/console", "/docs", "/ledger").contains(path)) {
                 assertFalse(
                         Pattern.compile("<script(?![^>]*\\ssrc=)").matcher(text).find(), path + ": a script");
                 assertFalse(text.contains("<style") || hasAttributes(text), path + ": style or handlers within");
@@ -177,9 +177,10 @@ class DocsTest {
         assertEquals("docs", links.field("docs"));
         assertTrue(links.header("Vary").contains("Accept"), links::toString);
         Answer browser = server.get("/", "Accept: text/html,application/xhtml+xml,*/*;q=0.8");
-        assertEquals(200, browser.status(), browser::toString);
-        assertEquals(WebFile.text("console/index.html"), browser.body());
-        assertEquals(WebFile.POLICY, browser.header("Content-Security-Policy"));
+        assertEquals(303, browser.status(), browser::toString);
+        Answer console = server.get("/" + browser.header("Location"));
+        assertEquals(WebFile.text("console/index.html"), console.body());
+        assertEquals(WebFile.POLICY, console.header("Content-Security-Policy"));
     }
 
     @Test

@@ -355,12 +355,9 @@ class OpenApiAnswersTest {
         ask("metrics").header("Accept: application/json").expect(200);
         ask("clusterHealth").expect(200);
         ask("start").expect(200);
-        String page = ask("start").header("Accept: text/html").expect(200).header("ETag");
-        ask("start")
-                .header("Accept: text/html")
-                .header("If-None-Match: " + page)
-                .expect(304);
-        for (String id : List.of("openapi", "docs", "ledgerPage", "checkPage", "docsFile", "consoleFile")) {
+        ask("start").header("Accept: text/html").expect(303);
+        for (String id :
+                List.of("openapi", "docs", "consolePage", "ledgerPage", "checkPage", "docsFile", "consoleFile")) {
             Answer answer = ask(id).expect(200);
             ask(id).with("If-None-Match", answer.header("ETag")).expect(304);
         }

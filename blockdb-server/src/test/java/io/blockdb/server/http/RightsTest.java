@@ -78,6 +78,7 @@ class RightsTest {
                             "GET /openapi.json",
                             "GET /docs",
                             "GET /docs/{file}",
+                            "GET /console",
                             "GET /console/<file>",
                             "GET /ledger",
                             "GET /check"),

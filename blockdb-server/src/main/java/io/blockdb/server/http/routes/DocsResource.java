@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Serves the pages for people, the API's description in OpenAPI, and at the root the console or links. The pages
+ * Serves the pages for people, the API's description in OpenAPI, and at the root a way to them. The pages
  * load nothing from other servers, and their policies make browsers enforce that.
  *
  * <p>Threading: any thread.
@@ -33,9 +33,10 @@ final class DocsResource {
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/", Access.OPEN, this::start),
+                new Route(HandlerType.GET, "/", Access.OPEN, DocsResource::start),
                 new Route(HandlerType.GET, "/openapi.json", Access.OPEN, description::answer),
                 new Route(HandlerType.GET, "/docs", Access.OPEN, docs::answer),
+                new Route(HandlerType.GET, "/console", Access.OPEN, console::index),
                 new Route(HandlerType.GET, "/ledger", Access.OPEN, console::index),
                 new Route(HandlerType.GET, "/check", Access.OPEN, CheckPage::answer),
                 new Route(HandlerType.GET, "/docs/{file}", Access.OPEN, parts::answer),
@@ -43,12 +44,12 @@ final class DocsResource {
     }
 
     /** The links are relative, so that they also work behind a proxy that adds a path prefix. */
-    private void start(Context ctx) {
+    private static void start(Context ctx) {
         ctx.header("Cache-Control", "no-cache");
         ctx.res().addHeader("Vary", "Accept");
         String accept = ctx.header("Accept");
         if (accept != null && accept.contains("text/html")) {
-            console.index(ctx);
+            ctx.status(303).header("Location", "console");
             return;
         }
         Replies.success(ctx, json -> {

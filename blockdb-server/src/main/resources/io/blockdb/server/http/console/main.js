@@ -283,7 +283,7 @@ if (location.pathname.endsWith("/ledger")) {
   history.replaceState(
     null,
     "",
-    "./" + address(params.has("key") || params.has("key64") ? "record" : "ledger", params),
+    "console" + address(params.has("key") || params.has("key64") ? "record" : "ledger", params),
   );
 }
 addEventListener("hashchange", visit);

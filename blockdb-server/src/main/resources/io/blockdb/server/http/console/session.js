@@ -52,7 +52,7 @@ export function showLogin(link, page) {
   const update = () => {
     const login = storedLogin();
     link.textContent = login ? `Logged in as ${login.name}` : "Log in";
-    link.href = login ? "./" : `./#/login?back=${page}`;
+    link.href = login ? "console" : `console#/login?back=${page}`;
   };
   link.hidden = !location.protocol.startsWith("http");
   update();

@@ -173,6 +173,9 @@ public final class BlockDbClientBuilder {
             http.sslContext(tls);
         }
         HttpTransport transport = new HttpTransport(http.build(), tokens, timeout, patience, answerLengthMax, timing);
-        return new BlockDbClient(new Sender(urls, transport), keys, store);
+        Sockets sockets = Sockets.canReach(urls)
+                ? new Sockets(transport.http().sslContext(), connectTimeout, answerLengthMax)
+                : null;
+        return new BlockDbClient(new Sender(urls, transport, sockets), keys, store);
     }
 }

@@ -37,23 +37,42 @@ record HttpTransport(
         int answerLengthMax,
         Timing timing)
         implements Transport {
+    static final String USER_AGENT = "blockdb-client";
+
     @Override
     public CompletableFuture<Answer> exchange(URI server, Request request, @Nullable String token) {
-        Duration longest = Objects.requireNonNullElse(request.timeout(), timeout);
         CompletableFuture<HttpResponse<byte[]>> sent =
                 send(server, request, token, head -> new BoundedBody(answerLengthMax));
+        // The timeout is set on another future, because only cancelling the original ends the exchange.
+        CompletableFuture<Answer> read = new CompletableFuture<>();
+        CompletableFuture<?> unused = sent.whenComplete((response, failure) -> {
+            if (failure == null) {
+                read.complete(answer(response, response.body()));
+            } else {
+                read.completeExceptionally(failure);
+            }
+        });
+        CompletableFuture<?> unusedToo = read.whenComplete((value, failure) -> sent.cancel(true));
+        return limited(read, server, request);
+    }
+
+    /** Gives an exchange its timeout, and explains its failure. Cancelling the result cancels the exchange. */
+    CompletableFuture<Answer> limited(CompletableFuture<Answer> read, URI server, Request request) {
+        Duration longest = Objects.requireNonNullElse(request.timeout(), timeout);
         CompletableFuture<Answer> answer = new CompletableFuture<>();
-        // The timeout is set on a copy, because only cancelling the original ends the exchange.
-        CompletableFuture<?> unused = sent.copy()
-                .orTimeout(longest.toNanos(), TimeUnit.NANOSECONDS)
-                .whenComplete((response, failure) -> {
+        CompletableFuture<?> unused = read.orTimeout(longest.toNanos(), TimeUnit.NANOSECONDS)
+                .whenComplete((value, failure) -> {
                     if (failure == null) {
-                        answer.complete(answer(response, response.body()));
+                        answer.complete(value);
                     } else {
                         answer.completeExceptionally(explained(Task.cause(failure), server, request, longest));
                     }
                 });
-        CompletableFuture<?> unusedToo = answer.whenComplete((value, failure) -> sent.cancel(true));
+        CompletableFuture<?> unusedToo = answer.whenComplete((value, failure) -> {
+            if (!read.isDone()) {
+                read.cancel(true);
+            }
+        });
         return answer;
     }
 
@@ -61,7 +80,7 @@ record HttpTransport(
             URI server, Request request, @Nullable String token, HttpResponse.BodyHandler<B> handler) {
         byte[] body = request.body();
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(server + request.path()))
-                .header("User-Agent", "blockdb-client")
+                .header("User-Agent", USER_AGENT)
                 .method(
                         request.method(),
                         body == null

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the operations of a client, and turns their failures into the client's exceptions.
@@ -26,10 +27,13 @@ import java.util.function.Function;
 final class Sender {
     private final Connection connection;
     private final HttpTransport transport;
+    private final @Nullable Sockets sockets;
     private final Map<Errand, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
     private volatile boolean closed;
 
-    Sender(List<URI> servers, HttpTransport transport) {
+    /** @param sockets null if waiting calls go through the transport too */
+    Sender(List<URI> servers, HttpTransport transport, @Nullable Sockets sockets) {
+        this.sockets = sockets;
         this.connection = new Connection(servers, transport);
         this.transport = transport;
     }
@@ -76,9 +80,13 @@ final class Sender {
 
     /** Runs an operation. An interrupt ends it, and the thread's interrupt flag stays set. */
     <T> T await(Function<Errand, CompletableFuture<T>> operation) {
-        Errand errand = new Errand(connection);
+        Waiter waiter = sockets == null ? null : new Waiter(transport, sockets);
+        Errand errand = new Errand(connection, waiter == null ? transport : waiter);
         CompletableFuture<T> result = start(errand, operation);
         try {
+            if (waiter != null) {
+                waiter.workUntil(result);
+            }
             return result.get();
         } catch (InterruptedException e) {
             result.cancel(true);
@@ -139,6 +147,9 @@ final class Sender {
     void close() {
         closed = true;
         underWay.values().forEach(operation -> operation.cancel(true));
+        if (sockets != null) {
+            sockets.close();
+        }
         Disconnection.of(transport.http());
     }
 }

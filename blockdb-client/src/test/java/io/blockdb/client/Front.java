@@ -2,6 +2,8 @@ package io.blockdb.client;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 
 /**
  * A proxy between the client and a server, on a free port of the loopback interface. It forwards requests unchanged
@@ -96,6 +99,13 @@ final class Front implements AutoCloseable {
         Front front = new Front(NOWHERE);
         front.mischief = mischief;
         return front;
+    }
+
+    /** A server without handlers. The JDK reads the property above once, so its first server must come from this class. */
+    static HttpsServer secureServer(SSLContext tls) throws IOException {
+        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setHttpsConfigurator(new HttpsConfigurator(tls));
+        return server;
     }
 
     void doing(Mischief other) {

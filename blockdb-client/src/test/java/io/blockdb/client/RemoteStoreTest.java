@@ -49,7 +49,8 @@ class RemoteStoreTest extends StoreContract {
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         sender = new Sender(
                 List.of(URI.create("http://127.0.0.1:" + server.port())),
-                new HttpTransport(http, () -> null, minute, minute, 1 << 20, Timing.SYSTEM));
+                new HttpTransport(http, () -> null, minute, minute, 1 << 20, Timing.SYSTEM),
+                null);
         store = new RemoteStore(sender.connection(), null);
     }
 

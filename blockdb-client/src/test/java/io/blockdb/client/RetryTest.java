@@ -321,6 +321,8 @@ class RetryTest {
                 .build();
         UnreachableException unreachable = assertThrows(UnreachableException.class, () -> client.get(Key.of("k")));
         assertTrue(unreachable.getMessage().contains("50000"), unreachable.getMessage());
+        ExecutionException failed = assertThrows(ExecutionException.class, client.getAsync(Key.of("k"))::get);
+        assertEquals(unreachable.getMessage(), failed.getCause().getMessage());
     }
 
     @Test
@@ -336,6 +338,9 @@ class RetryTest {
                 .build();
         assertThrows(OutcomeUnknownException.class, () -> client.put(Key.of("k"), "v"));
         assertThrows(UnreachableException.class, () -> client.get(Key.of("k")));
+        ExecutionException failed =
+                assertThrows(ExecutionException.class, client.putAsync(Key.of("k"), new byte[0])::get);
+        assertEquals(OutcomeUnknownException.class, failed.getCause().getClass());
         never.countDown();
     }
 

@@ -12,13 +12,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Errand {
     private final Connection connection;
+    private final Transport transport;
     private volatile @Nullable Request write;
     private volatile @Nullable CompletableFuture<?> exchange;
     private volatile boolean cancelled;
 
     /** An errand that has sent nothing yet. */
     public Errand(Connection connection) {
+        this(connection, connection.transport());
+    }
+
+    /** An errand whose requests go another way than the connection's usual one. */
+    public Errand(Connection connection, Transport transport) {
         this.connection = connection;
+        this.transport = transport;
     }
 
     /** Sends a call, and repeats it if that is safe and useful. The future fails with a {@link CallException}. */
@@ -48,7 +55,7 @@ public final class Errand {
     }
 
     Transport transport() {
-        return connection.transport();
+        return transport;
     }
 
     /** Makes one attempt. */

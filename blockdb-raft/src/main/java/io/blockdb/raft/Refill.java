@@ -7,6 +7,7 @@ import io.blockdb.raft.log.DurableFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -35,6 +36,8 @@ final class Refill {
 
     private static final Logger LOG = LoggerFactory.getLogger(Refill.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long LONG_TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final int TRANSFERS_MAX = 3;
 
     private final Group group;
     private final Channels channels;
@@ -115,18 +118,26 @@ final class Refill {
             DurableFile.replace(directory.resolve(MARK), new byte[0]);
         }
         AppliedPoint before = machine.stopApplying();
-        AppliedPoint point = CatchUp.fetch(
-                channels,
-                source(),
-                group.others().stream().map(RaftPeer::getAddress).toList(),
-                engine.get(),
-                0);
+        AppliedPoint point = fetchBlocks();
         group.restart(() -> {
             if (point.index() >= 0 && (before == null || point.index() > before.index())) {
                 point.write(directory, id);
             }
             Files.deleteIfExists(directory.resolve(MARK));
         });
+    }
+
+    /** What clients wrote during a long transfer comes faster as blocks than as entries of the log, so it is fetched too. */
+    private AppliedPoint fetchBlocks() throws IOException {
+        for (int transfers = 1; ; transfers++) {
+            long begun = System.nanoTime();
+            List<String> others =
+                    group.others().stream().map(RaftPeer::getAddress).toList();
+            AppliedPoint point = CatchUp.fetch(channels, source(), others, engine.get(), 0);
+            if (transfers == TRANSFERS_MAX || System.nanoTime() - begun < LONG_TRANSFER_NANOS) {
+                return point;
+            }
+        }
     }
 
     /** The leader has every erasure, so it sends the end. */

@@ -1,9 +1,8 @@
 package io.blockdb.base;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The name of a table: 1 to 255 bytes of UTF-8 without control characters (LEDGER.md, section Entry). Names that begin
@@ -15,6 +14,9 @@ import java.util.Arrays;
 public final class TableName implements Comparable<TableName> {
     /** The longest name, in bytes of UTF-8. */
     public static final int MAX_LENGTH = 255;
+
+    /** Requests and proposals name the same table again and again. A race is harmless, because a name never changes. */
+    private static @Nullable TableName last;
 
     /** The table that is used if a client names none. */
     public static final TableName DEFAULT = of("default");
@@ -41,13 +43,19 @@ public final class TableName implements Comparable<TableName> {
      *     surrogates
      */
     public static TableName of(String name) {
-        byte[] utf8;
-        try {
-            ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(java.nio.CharBuffer.wrap(name));
-            utf8 = new byte[encoded.remaining()];
-            encoded.get(utf8);
-        } catch (CharacterCodingException e) {
-            throw new IllegalArgumentException("table name is not valid Unicode: it has a lone surrogate", e);
+        TableName known = last;
+        if (known == null || !known.name.equals(name)) {
+            known = checked(name);
+            last = known;
+        }
+        return known;
+    }
+
+    private static TableName checked(String name) {
+        byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
+        // The encoder writes a question mark for a lone surrogate.
+        if (!new String(utf8, StandardCharsets.UTF_8).equals(name)) {
+            throw new IllegalArgumentException("table name is not valid Unicode: it has a lone surrogate");
         }
         if (utf8.length == 0 || utf8.length > MAX_LENGTH) {
             throw new IllegalArgumentException(

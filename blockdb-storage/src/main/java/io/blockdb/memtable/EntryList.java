@@ -36,6 +36,8 @@ final class EntryList {
     private static final int VALUE = 3;
     private static final int KEY_REST = 4;
 
+    private static final int TAIL_MAX = 32;
+
     private final Arena arena;
     private final SkipList levels;
     private final KeyTable newest;
@@ -43,6 +45,19 @@ final class EntryList {
     private final int head;
 
     private final AtomicInteger last = new AtomicInteger(NONE);
+
+    /**
+     * The first of the entries at the end that the hash table lacks, or {@link #NONE}. Keys that come in their order gather
+     * there, so that the writer does not wait for a cache miss for each of them.
+     */
+    private final AtomicInteger tail = new AtomicInteger(NONE);
+
+    /** Used only by the writer. */
+    private int tailLength;
+
+    /** Keeps the compiler from dropping reads that only fill the cache. */
+    @SuppressWarnings("unused")
+    private long prefetched;
 
     EntryList(Arena arena) {
         this.arena = arena;
@@ -71,7 +86,82 @@ final class EntryList {
         }
 
         levels.insert(node, key, keyOffset, keyLength, sequence);
-        newest.put(KeyTable.hash(key, keyOffset, keyLength), key, keyOffset, keyLength, node);
+        if (node != last.getPlain()) {
+            hashTail();
+            newest.put(hash(node), node);
+        } else if (tailLength++ == 0) {
+            tail.setRelease(node);
+        } else if (tailLength == TAIL_MAX) {
+            hashTail();
+        }
+    }
+
+    /** Adds the tail to the hash table. Its slots are read first, so that their cache misses overlap. */
+    private void hashTail() {
+        if (tailLength == 0) {
+            return;
+        }
+        // One more entry may have been inserted into the tail. Adding it twice does no harm.
+        int[] nodes = new int[tailLength + 1];
+        int count = 0;
+        for (int node = tail.getPlain(); node != NONE; node = next(node)) {
+            nodes[count++] = node;
+        }
+        int[] hashes = new int[count];
+        Arrays.setAll(hashes, i -> hash(nodes[i]));
+        prefetched = newest.prefetch(hashes);
+        for (int i = 0; i < count; i++) {
+            newest.put(hashes[i], nodes[i]);
+        }
+        tailLength = 0;
+        tail.setRelease(NONE);
+    }
+
+    /** As {@link KeyTable#hash}, for the key of a node. */
+    private int hash(int node) {
+        long[] slab = arena.slabOf(node);
+        int at = Arena.indexOf(node);
+        int length = (char) slab[at + VALUE];
+        long hash = KeyTable.mix(length, slab[at]);
+        for (int i = 1; i < KeyWords.count(length); i++) {
+            hash = KeyTable.mix(hash, slab[at + KEY_REST - 1 + i]);
+        }
+        return KeyTable.finish(hash);
+    }
+
+    /** Brings what {@link #insert} needs for some keys into the processor's cache. Only the writer may call this. */
+    void prefetch(byte[][] keys) {
+        // Keys that come in their order need no search, and join the tail.
+        if (!isBefore(last(), keys[0], 0, keys[0].length, Long.MAX_VALUE)) {
+            prefetched = newest.prefetch(hashes(keys)) + levels.prefetch(keys);
+        }
+    }
+
+    /** Marks those of some keys that have an entry. Only the writer may call this. */
+    void markPresent(byte[][] keys, boolean[] present) {
+        prefetched = newest.prefetch(hashes(keys));
+        for (int i = 0; i < keys.length; i++) {
+            present[i] |= newest(keys[i]) != NONE;
+        }
+    }
+
+    private static int[] hashes(byte[][] keys) {
+        int[] hashes = new int[keys.length];
+        Arrays.setAll(hashes, i -> KeyTable.hash(keys[i], 0, keys[i].length));
+        return hashes;
+    }
+
+    /** The node of a key with the highest sequence number, or {@link #NONE}. Any thread may call this. */
+    private int newest(byte[] key) {
+        int unhashed = tail.getAcquire();
+        if (unhashed == NONE || compare(unhashed, key, 0, key.length, -1) > 0) {
+            return newest.newest(KeyTable.hash(key, 0, key.length), key, 0, key.length);
+        }
+        if (isBefore(last(), key, 0, key.length, Long.MAX_VALUE)) {
+            return NONE;
+        }
+        int node = search(key, key.length, Long.MAX_VALUE, false);
+        return node != NONE && hasKey(node, key, 0, key.length) ? node : NONE;
     }
 
     /** Publishes a node between two neighbours. Each of them may be {@link #NONE}. Only the writer may call this. */
@@ -102,7 +192,7 @@ final class EntryList {
      */
     @Nullable
     IndexHit get(byte[] key, long maxSequence) {
-        int node = newest.newest(KeyTable.hash(key, 0, key.length), key, 0, key.length);
+        int node = newest(key);
         if (node == NONE) {
             return null;
         }
@@ -207,6 +297,10 @@ final class EntryList {
         int at = Arena.indexOf(node);
         return slab[at] == KeyWords.word(key, offset, length, 0)
                 && compareRest(slab, at, key, offset, length, slab[at + SEQUENCE]) == 0;
+    }
+
+    boolean haveSameKey(int one, int other) {
+        return keyLength(one) == keyLength(other) && sharedBytes(one, other) == keyLength(one);
     }
 
     int keyLength(int node) {

@@ -4,7 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * Finds the newest entry of a key by its hash. This takes one or two cache misses, while the tree takes several.
+ * Finds the newest entry of a key by its hash. This takes one or two cache misses, while the skiplist takes several.
  * For an absent key, which every write to a write-once table looks up, it is usually one.
  *
  * <p>Extendible hashing (Fagin, Nievergelt, Pippenger and Strong, 1979): the top bits of the hash select a bucket from
@@ -63,9 +63,17 @@ final class KeyTable {
         long hash = length;
         int words = KeyWords.count(length);
         for (int i = 0; i < words; i++) {
-            hash = (hash ^ KeyWords.word(key, offset, length, i)) * 0x9e3779b97f4a7c15L;
-            hash ^= hash >>> 32;
+            hash = mix(hash, KeyWords.word(key, offset, length, i));
         }
+        return finish(hash);
+    }
+
+    static long mix(long hash, long word) {
+        long product = (hash ^ word) * 0x9e3779b97f4a7c15L;
+        return product ^ (product >>> 32);
+    }
+
+    static int finish(long hash) {
         return (int) (hash * 0xd6e8feb86659fd93L >>> 32);
     }
 
@@ -84,11 +92,22 @@ final class KeyTable {
         }
     }
 
+    /** Reads the first slot of each of some hashes, as {@link SkipList#prefetch} does. Any thread may call this. */
+    long prefetch(int[] hashes) {
+        Bucket[] buckets = directory;
+        long seen = 0;
+        for (int hash : hashes) {
+            long[] slots = bucket(buckets, hash).slots;
+            seen += slots[hash & (slots.length - 1)];
+        }
+        return seen;
+    }
+
     /**
      * Adds a node, unless there is one for the same key with a higher sequence number. Only the writer may call this,
      * after it has linked the node.
      */
-    void put(int hash, byte[] key, int offset, int length, int node) {
+    void put(int hash, int node) {
         Bucket bucket = bucket(directory, hash);
         while (bucket.taken >= bucket.slots.length - bucket.slots.length / 4) {
             enlarge(bucket, hash);
@@ -98,7 +117,7 @@ final class KeyTable {
         int mask = slots.length - 1;
         int at = hash & mask;
         while (slots[at] != 0
-                && !((int) (slots[at] >>> Integer.SIZE) == hash && list.hasKey((int) slots[at], key, offset, length))) {
+                && !((int) (slots[at] >>> Integer.SIZE) == hash && list.haveSameKey((int) slots[at], node))) {
             at = (at + 1) & mask;
         }
         if (slots[at] == 0) {

@@ -4,6 +4,7 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -26,6 +27,11 @@ import org.jspecify.annotations.Nullable;
 public final class Memtable {
     /** The longest key, in bytes. */
     public static final int MAX_KEY_LENGTH = 64_000;
+
+    /** The entries that are prefetched together. With fewer, hardly any cache misses overlap. */
+    private static final int PREFETCH_MIN = 4;
+
+    private static final int PREFETCH_MAX = 32;
 
     private final Arena arena = new Arena();
     private final ConcurrentHashMap<TableName, EntryList> lists = new ConcurrentHashMap<>();
@@ -72,6 +78,40 @@ public final class Memtable {
             lists.put(table, list);
         }
         count(sequence);
+    }
+
+    /**
+     * Makes inserting a list of entries faster. Call it before each of them. Now and then it brings what the next ones
+     * need into the processor's cache. Only the writer may call this.
+     *
+     * @param entries in the order of their sequences, which are above all others
+     * @param next the number of the entry that is inserted next
+     */
+    public void prefetch(List<? extends Keyed> entries, int next) {
+        int end = Math.min(entries.size(), next + PREFETCH_MAX);
+        if (next % PREFETCH_MAX != 0 || end - next < PREFETCH_MIN) {
+            return;
+        }
+        TableName table = entries.get(next).table();
+        EntryList list = lists.get(table);
+        if (list != null) {
+            byte[][] keys = new byte[end - next][];
+            int count = 0;
+            for (Keyed entry : entries.subList(next, end)) {
+                if (entry.table().equals(table)) {
+                    keys[count++] = entry.key();
+                }
+            }
+            list.prefetch(Arrays.copyOf(keys, count));
+        }
+    }
+
+    /** Marks those of some keys that have an entry, faster than a {@link #get} for each. Only the writer may call this. */
+    public void markPresent(TableName table, byte[][] keys, boolean[] present) {
+        EntryList list = lists.get(table);
+        if (list != null) {
+            list.markPresent(keys, present);
+        }
     }
 
     private void count(long sequence) {

@@ -4,6 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A skiplist that finds the place of a key in an {@link EntryList}. Its nodes hold many entries, as in the B-skiplist of
@@ -48,6 +49,11 @@ final class SkipList {
     /** Memory of a node without its words: the head of its array, and its place in a table that doubles. */
     private static final int NODE_BYTES = 24;
 
+    private static final int WORDS_PER_LINE = 8;
+
+    /** The levels above these are small, and stay in the processor's cache. */
+    private static final int COLD_LEVELS = 2;
+
     /** A free place at the end of a node, or the link of the last node. */
     private static final long FREE = 0;
 
@@ -66,6 +72,22 @@ final class SkipList {
 
     /** The last node of level 0. */
     private int last;
+
+    private @Nullable Found found;
+
+    /** What {@link #prefetch} has found: for each key its node, and the link that this node had. */
+    private static final class Found {
+        final byte[][] keys;
+        final int[] numbers;
+        final long[] links;
+        int next;
+
+        Found(byte[][] keys, int[] numbers, long[] links) {
+            this.keys = keys;
+            this.numbers = numbers;
+            this.links = links;
+        }
+    }
 
     /** @param arena accounts for the memory of this list */
     SkipList(EntryList list, Arena arena) {
@@ -101,17 +123,24 @@ final class SkipList {
         long start = top;
         int number = (int) start;
         for (int level = high(start); ; level--) {
-            long[] node = node(number);
-            // The level above has already ruled out the nodes that it points to.
-            while ((int) node[LINK] > 0 && list.isBefore(high(node[LINK]), key, offset, length, sequence)) {
-                number = (int) node[LINK];
-                node = node(number);
-            }
+            number = along(number, key, offset, length, sequence);
             if (level == wanted) {
                 return number;
             }
+            long[] node = node(number);
             number = (int) (long) WORDS.getAcquire(node, lastBefore(node, level, key, offset, length, sequence));
         }
+    }
+
+    /** Follows the links from a node to the one to which (key, sequence) belongs. */
+    private int along(int number, byte[] key, int offset, int length, long sequence) {
+        long link = node(number)[LINK];
+        // The level above has already ruled out the nodes that it points to.
+        while ((int) link > 0 && list.isBefore(high(link), key, offset, length, sequence)) {
+            number = (int) link;
+            link = node(number)[LINK];
+        }
+        return number;
     }
 
     /** The index of the last word of a node that is before (key, sequence). The first one always is. */
@@ -153,12 +182,92 @@ final class SkipList {
 
     // ---- Writing
 
+    /**
+     * Finds the nodes of the keys that are inserted next, and brings them into the processor's cache. A single search waits for
+     * one cache miss after the other. Here each step is taken for all keys before the next one, so their misses overlap.
+     *
+     * @param keys {@link #insert} recognizes these arrays, so they must not change before that. Each entry must be newer than
+     *     the others of its key
+     * @return a number that depends on all reads. The caller must keep it, or the compiler drops them
+     */
+    long prefetch(byte[][] keys) {
+        long seen = 0;
+        int[] numbers = new int[keys.length];
+        long[] links = new long[keys.length];
+        // Where each search goes on: at a node of the next level, and in the end at an entry.
+        int[] below = new int[keys.length];
+        Arrays.fill(below, (int) top);
+        for (int level = high(top); level >= 0; level--) {
+            if (level < COLD_LEVELS) {
+                for (int number : below) {
+                    seen += node(number)[LINK];
+                }
+                for (int number : below) {
+                    seen += touch(node(number));
+                }
+            }
+            for (int i = 0; i < keys.length; i++) {
+                int number = along(below[i], keys[i], 0, keys[i].length, Long.MAX_VALUE);
+                long[] node = node(number);
+                links[i] = node[LINK];
+                numbers[i] = number;
+                below[i] = (int) node[lastBeforeKey(node, level, keys[i])];
+            }
+        }
+        for (int previous : below) {
+            seen += previous == EntryList.NONE ? 0 : list.next(previous);
+        }
+        found = new Found(keys, numbers, links);
+        return seen;
+    }
+
+    /**
+     * As {@link #lastBefore}, for the newest entry of a key. The processor cannot guess the turns of a search, so this one has no
+     * branches. That is faster only if the node is in the cache.
+     */
+    private int lastBeforeKey(long[] node, int level, byte[] key) {
+        int sought = abbreviate(key, 0, key.length, high(node[0]));
+        int low = FIRST + 1;
+        for (int left = node.length - low; left > 0; left >>>= 1) {
+            long word = node[low + ((left - 1) >>> 1)];
+            // All ones if the word is smaller and not free.
+            int smaller = (int) ((((long) high(word) - sought) & (word | -word)) >> (Long.SIZE - 1));
+            low += ((left + 1) >>> 1) & smaller;
+        }
+        boolean tie = low < node.length && high(node[low]) == sought;
+        return tie ? lastBefore(node, level, key, 0, key.length, Long.MAX_VALUE) : low - 1;
+    }
+
+    /** The node that {@link #prefetch} has found for a key, or 0. It is no longer right if it was split since. */
+    private int prefetchedNode(byte[] key, int length) {
+        Found ahead = found;
+        if (ahead == null || ahead.keys[ahead.next] != key || key.length != length) {
+            found = null;
+            return 0;
+        }
+        int i = ahead.next++;
+        if (ahead.next == ahead.keys.length) {
+            found = null;
+        }
+        return node(ahead.numbers[i])[LINK] == ahead.links[i] ? ahead.numbers[i] : 0;
+    }
+
+    /** Reads each cache line of a node, and the entry that tells whether to go on to the next node. */
+    private long touch(long[] node) {
+        long seen = node[node.length - 1];
+        for (int at = WORDS_PER_LINE; at < node.length; at += WORDS_PER_LINE) {
+            seen += node[at];
+        }
+        return seen + ((int) node[LINK] > 0 ? list.keyLength(high(node[LINK])) : 0);
+    }
+
     /** Links a new entry into the {@link EntryList} at its place, and adds it to its levels from the lowest one up. */
     void insert(int entry, byte[] key, int offset, int length, long sequence) {
         int end = list.last();
         // Keys often come in their order, and then need no search.
         boolean atEnd = end == EntryList.NONE || list.isBefore(end, key, offset, length, sequence);
-        int number = atEnd ? last : nodeOf(0, key, offset, length, sequence);
+        int prefetched = prefetchedNode(key, length);
+        int number = atEnd ? last : prefetched != 0 ? prefetched : nodeOf(0, key, offset, length, sequence);
         long[] node = node(number);
         int at = atEnd ? end(node) : lastBefore(node, 0, key, offset, length, sequence) + 1;
         list.link((int) node[at - 1], entry, at < node.length && node[at] != FREE ? (int) node[at] : high(node[LINK]));

@@ -65,6 +65,15 @@ final class BloomFilter {
         return true;
     }
 
+    /** 1 if the first two bits of a key are set, else 0. It has no branch, so the processor need not wait for the chunk. */
+    static int firstBits(byte[] chunk, int block, long hash) {
+        int base = block % FILTER_BLOCKS_PER_CHUNK * FILTER_BLOCK_LENGTH;
+        int bits = (int) mix(hash);
+        return (chunk[base + ((bits >>> 3) & 63)] >> (bits & 7))
+                & (chunk[base + ((bits >>> 12) & 63)] >> ((bits >>> 9) & 7))
+                & 1;
+    }
+
     /** The finalizer of MurmurHash3 (public domain, Austin Appleby). */
     private static long mix(long hash) {
         long mixed = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;

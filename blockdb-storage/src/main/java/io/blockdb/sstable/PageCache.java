@@ -97,6 +97,27 @@ public final class PageCache {
     }
 
     /**
+     * As {@link #get(Page[], int)}, the bytes of many pages; null for those that are not there. It counts the hits at the end,
+     * because the processor finishes all reads before it counts.
+     */
+    byte[][] bytesOf(@Nullable Page[] shortcuts, int[] places) {
+        byte[][] bytes = new byte[places.length][];
+        int found = 0;
+        for (int i = 0; i < places.length; i++) {
+            Page page = shortcuts[places[i]];
+            if (page != null) {
+                if (!page.read) {
+                    page.read = true;
+                }
+                bytes[i] = page.bytes();
+                found++;
+            }
+        }
+        hits.add(found);
+        return bytes;
+    }
+
+    /**
      * Adds a page, if it fits and no other thread has added it. While it is cached, it is also at a place in an array of
      * shortcuts, and no longer at an earlier such place.
      *

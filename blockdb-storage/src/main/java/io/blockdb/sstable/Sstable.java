@@ -169,16 +169,51 @@ public final class Sstable implements Closeable {
         }
         long hash = BloomFilter.hash(indexKey, 0, indexKey.length);
         int block = BloomFilter.block(hash, metadata.filterBlocks());
-        int chunk = block / FILTER_BLOCKS_PER_CHUNK;
-        Page page = cache.get(filter, chunk);
-        if (page == null) {
-            page = cache.put(fetch(KIND_FILTER, metadata.filterChunk(chunk)), filter, chunk);
-        }
-        boolean passed = BloomFilter.mayContain(page.bytes(), block, hash);
+        boolean passed = BloomFilter.mayContain(filterChunk(block), block, hash);
         if (hash % KEYS_PER_SAMPLE == 0) {
             countPasses(passed ? passes + 1 : 0);
         }
         return passed;
+    }
+
+    /**
+     * Marks the keys that pass the Bloom filter. Each step is taken for all keys before the next one, so that their cache
+     * misses overlap.
+     *
+     * @param numbers which of the index keys to test
+     */
+    public void markPossible(byte[][] indexKeys, int[] numbers, boolean[] possible) throws IOException {
+        int blocks = metadata.filterBlocks();
+        long[] hashes = new long[numbers.length];
+        int[] chunkNumbers = new int[numbers.length];
+        for (int i = 0; i < numbers.length; i++) {
+            hashes[i] = BloomFilter.hash(indexKeys[numbers[i]], 0, indexKeys[numbers[i]].length);
+            chunkNumbers[i] = BloomFilter.block(hashes[i], blocks) / FILTER_BLOCKS_PER_CHUNK;
+        }
+        byte[][] chunks = cache.bytesOf(filter, chunkNumbers);
+        for (int i = 0; i < numbers.length; i++) {
+            if (chunks[i] == null) {
+                chunks[i] = filterChunk(BloomFilter.block(hashes[i], blocks));
+            }
+        }
+        int[] firstBits = new int[numbers.length];
+        for (int i = 0; i < numbers.length; i++) {
+            firstBits[i] = BloomFilter.firstBits(chunks[i], BloomFilter.block(hashes[i], blocks), hashes[i]);
+        }
+        for (int i = 0; i < numbers.length; i++) {
+            if (firstBits[i] != 0
+                    && BloomFilter.mayContain(chunks[i], BloomFilter.block(hashes[i], blocks), hashes[i])) {
+                possible[numbers[i]] = true;
+            }
+        }
+    }
+
+    /** The chunk of the filter that has a block. */
+    private byte[] filterChunk(int block) throws IOException {
+        int chunk = block / FILTER_BLOCKS_PER_CHUNK;
+        Page page = cache.get(filter, chunk);
+        return (page != null ? page : cache.put(fetch(KIND_FILTER, metadata.filterChunk(chunk)), filter, chunk))
+                .bytes();
     }
 
     private void countPasses(int count) {

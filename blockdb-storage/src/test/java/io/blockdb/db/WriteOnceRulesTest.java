@@ -66,6 +66,17 @@ class WriteOnceRulesTest {
         assertTrue(two.getMessage().contains("nothing was written"), two::getMessage);
     }
 
+    /** The keys of a large batch are looked for in the index together, which does not have those of the same block yet. */
+    @Test
+    void aLargeBatchMeetsAKeyOfItsOwnBlock() throws IOException {
+        Ask large = new Ask();
+        for (int i = 0; i < 20; i++) {
+            large = large.put("default", "k" + i, "second");
+        }
+        List<Outcome> outcomes = engine.apply(put("k7", "first"), large).outcomes();
+        EngineFixture.refused(Reason.DUPLICATE_KEY, List.of(7), outcomes.get(1));
+    }
+
     @Test
     void anEmptyValueIsAValue() throws IOException {
         Commit first = engine.commits(put("k", ""));

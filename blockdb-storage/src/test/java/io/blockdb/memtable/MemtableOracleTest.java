@@ -12,9 +12,11 @@ import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -92,6 +94,71 @@ class MemtableOracleTest {
             beginning = letters(alphabet);
             memtable = new Memtable();
             run(alphabet, 2_000);
+        }
+    }
+
+    /** The entries of a list often share a key or a node, and split the nodes that were found for later ones. */
+    @Test
+    void prefetchedEntries() throws IOException {
+        beginning = letters(new byte[0]);
+        for (byte[] alphabet : List.of(new byte[] {0, 'a', -1}, new byte[] {0}, new byte[0])) {
+            oracle.clear();
+            walkers.clear();
+            memtable = new Memtable();
+            run(alphabet, 100);
+            for (int round = 0; round < 150; round++) {
+                insertList(alphabet, 1 + random.nextInt(200));
+            }
+            for (TableName table : tables) {
+                Walker walker = new Walker(table);
+                for (int i = 0; i < 1_000; i++) {
+                    get(alphabet);
+                    walker.move(alphabet);
+                }
+                walker.walkBothWays();
+            }
+        }
+    }
+
+    /** Keys that come in their order are not in the hash table at once. */
+    @Test
+    void keysMostlyInOrder() {
+        TableName table = tables.get(1);
+        Map<Integer, Long> newest = new HashMap<>();
+        int highest = 0;
+        for (long sequence = 0; sequence < 20_000; sequence++) {
+            highest += 1 + random.nextInt(2);
+            int number = random.nextInt(50) == 0 ? Math.max(0, highest - random.nextInt(100)) : highest;
+            memtable.insert(table, key(number), 0, 12, sequence, beginning, 0, 0);
+            newest.put(number, sequence);
+            for (int sought : new int[] {number, highest + 5 - random.nextInt(100), random.nextInt(highest)}) {
+                IndexHit hit = memtable.get(table, key(sought), Long.MAX_VALUE);
+                boolean[] present = {false};
+                memtable.markPresent(table, new byte[][] {key(sought)}, present);
+                assertEquals(newest.get(sought), hit == null ? null : hit.sequence());
+                assertEquals(hit != null, present[0]);
+            }
+        }
+    }
+
+    private static byte[] key(int number) {
+        return ByteBuffer.allocate(12).putInt(8, number).array();
+    }
+
+    private record Put(TableName table, byte[] key) implements Keyed {}
+
+    private void insertList(byte[] alphabet, int count) {
+        List<Put> puts = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            TableName table = tables.get(random.nextInt(8) == 0 ? random.nextInt(tables.size()) : 1);
+            puts.add(i > 0 && random.nextInt(8) == 0 ? puts.get(i - 1) : new Put(table, key(alphabet)));
+        }
+        for (int i = 0; i < count; i++) {
+            Put put = puts.get(i);
+            long sequence = memtable.lastSequence() + 1;
+            memtable.prefetch(puts, i);
+            memtable.insert(put.table, put.key, 0, put.key.length, sequence, put.key, 0, put.key.length);
+            entries(put.table).put(new Place(put.key, sequence), put.key);
         }
     }
 

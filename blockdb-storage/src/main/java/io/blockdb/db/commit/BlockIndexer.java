@@ -28,6 +28,7 @@ final class BlockIndexer {
         long first = appended.header().firstSequence();
         for (int i = 0; i < planned.size(); i++) {
             Planned entry = planned.get(i);
+            index.prefetch(planned, i);
             index.insert(
                     entry.table(),
                     entry.key(),

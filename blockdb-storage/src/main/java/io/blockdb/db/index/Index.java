@@ -15,6 +15,7 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.ValuePlace;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.manifest.Version;
+import io.blockdb.memtable.Keyed;
 import io.blockdb.memtable.Memtable;
 import io.blockdb.sstable.PageCache;
 import io.blockdb.sstable.SharedSstable;
@@ -185,6 +186,11 @@ public final class Index implements AutoCloseable {
                 newestDeclaration = sequence;
             }
         }
+    }
+
+    /** As {@link Memtable#prefetch}. */
+    public void prefetch(List<? extends Keyed> entries, int next) {
+        state.active().prefetch(entries, next);
     }
 
     /**

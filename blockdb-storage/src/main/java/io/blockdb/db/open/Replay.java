@@ -11,18 +11,17 @@ import io.blockdb.db.rules.LevelTable;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.ValuePlace;
+import io.blockdb.memtable.Keyed;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the blocks that the index lacks, in parts whose entries are inserted roughly in key order. A memtable accepts
- * neighbouring keys faster than entries in ledger order. If there is much to read, a separate thread reads
+ * Reads the blocks that the index lacks, in parts. If there is much to read, a separate thread reads
  * and checks the next part while the current one is inserted.
  *
  * <p>A part consists of whole blocks in ledger order. {@link #next} throws a read failure after it has returned all
@@ -65,16 +64,15 @@ final class Replay implements AutoCloseable {
      */
     private record Step(@Nullable Part part, @Nullable Throwable failure) {}
 
-    /** An entry, with the first bytes of its key as a number that sorts like the key. */
     private record Entry(
-            long prefix,
             TableName table,
             byte[] key,
             long sequence,
             int kind,
             long expiresAt,
             byte[] value,
-            @Nullable ValuePlace place) {}
+            @Nullable ValuePlace place)
+            implements Keyed {}
 
     /** A sequence of whole blocks. */
     static final class Part {
@@ -101,31 +99,10 @@ final class Replay implements AutoCloseable {
             return frameBytes;
         }
 
-        /**
-         * Sorts the numbers of the entries by the first bits in which their keys differ. An exact order would cost more
-         * than it saves.
-         */
-        private int[] roughOrder() {
-            long varying = 0;
-            for (Entry entry : entries) {
-                varying |= entry.prefix ^ entries.get(0).prefix;
-            }
-            int shared = Long.numberOfLeadingZeros(varying);
-            long numberMask = 2L * Integer.highestOneBit(entries.size()) - 1;
-            return IntStream.range(0, entries.size())
-                    .mapToLong(i -> ((entries.get(i).prefix << shared) & ~numberMask) | i)
-                    .sorted()
-                    .mapToInt(word -> (int) (word & numberMask))
-                    .toArray();
-        }
-
-        /**
-         * Inserts the entries, with similar keys together. The order of the tables does not matter, since the memtable
-         * has a list for each.
-         */
         void insertInto(Index index) {
-            for (int number : roughOrder()) {
-                Entry entry = entries.get(number);
+            for (int i = 0; i < entries.size(); i++) {
+                Entry entry = entries.get(i);
+                index.prefetch(entries, i);
                 index.insert(
                         entry.table,
                         entry.key,
@@ -254,19 +231,10 @@ final class Replay implements AutoCloseable {
                 LevelTable.requireKnown(LevelTable.parse(value));
             }
             byte[] key = leaf.key();
-            part.entries.add(
-                    new Entry(prefix(key), table, key, sequence + i, leaf.kind(), leaf.expiresAt(), value, place));
+            part.entries.add(new Entry(table, key, sequence + i, leaf.kind(), leaf.expiresAt(), value, place));
             bytes += key.length + value.length + ENTRY_OVERHEAD;
         }
         return bytes;
-    }
-
-    private static long prefix(byte[] key) {
-        long prefix = 0;
-        for (int i = 0; i < Long.BYTES; i++) {
-            prefix = prefix << Byte.SIZE | (i < key.length ? key[i] & 0xff : 0);
-        }
-        return prefix;
     }
 
     /** Ends the reading and closes the cursor. */

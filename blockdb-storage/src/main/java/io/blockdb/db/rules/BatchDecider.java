@@ -18,6 +18,7 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: the committer only. One object decides one proposal.
  */
 public final class BatchDecider implements Decider {
+    /** From this many operations on, looking for their keys together is faster. */
+    private static final int LARGE_BATCH = 8;
+
     private final Standing standing;
     private final SystemRules systemRules;
     private final ConditionRules conditions;
@@ -179,8 +183,9 @@ public final class BatchDecider implements Decider {
         List<Long> sequences = new ArrayList<>(0);
         List<Integer> duplicates = new ArrayList<>(0);
         checkKeysOnce(operations);
+        BitSet notIndexed = notIndexed(operations);
         for (int i = 0; i < operations.size() - (step == null ? 0 : 1); i++) {
-            Finding finding = find(batch, i, added);
+            Finding finding = find(batch, i, added, notIndexed.get(i));
             if (finding == null) {
                 duplicates.add(i);
             } else if (finding instanceof Finding.Adds adds) {
@@ -210,6 +215,15 @@ public final class BatchDecider implements Decider {
         standing.checkRoom(added.size());
         checkUnique(added);
         return new Decision.Added(standing.accept(batch.authorUtf8(), added), entries);
+    }
+
+    /** Looks for the keys of a large batch together, if it begins with a put to a write-once table. */
+    private BitSet notIndexed(List<Operation> operations) {
+        return operations.size() >= LARGE_BATCH
+                        && operations.get(0) instanceof Operation.Put put
+                        && systemRules.table(put.table()).policy() == TablePolicy.WRITE_ONCE
+                ? standing.notIndexed(put.table(), operations)
+                : new BitSet(0);
     }
 
     private void checkUnique(List<Planned> added) throws IOException {
@@ -267,11 +281,13 @@ public final class BatchDecider implements Decider {
      * Decides one operation. Returns null if its write-once key has another value.
      *
      * @param added the entries that earlier operations of the batch add
+     * @param notIndexed true if the index is known to lack its key
      */
-    private @Nullable Finding find(Batch batch, int number, List<Planned> added) throws IOException {
+    private @Nullable Finding find(Batch batch, int number, List<Planned> added, boolean notIndexed)
+            throws IOException {
         Operation operation = batch.operations().get(number);
         if (operation instanceof Operation.Put put) {
-            return findPut(batch, number, put);
+            return findPut(batch, number, put, notIndexed);
         }
         if (operation instanceof Operation.Delete delete) {
             return findDelete(batch, number, delete);
@@ -279,7 +295,8 @@ public final class BatchDecider implements Decider {
         return systemRules.find(operation, number, batch.salt(number), added);
     }
 
-    private @Nullable Finding findPut(Batch batch, int number, Operation.Put put) throws IOException {
+    private @Nullable Finding findPut(Batch batch, int number, Operation.Put put, boolean notIndexed)
+            throws IOException {
         TableInfo table = clientTable(put.table(), number);
         byte[] salt = batch.salt(number);
         if (table.erasable() && salt.length == 0) {
@@ -305,7 +322,8 @@ public final class BatchDecider implements Decider {
                     "table '" + put.table()
                             + "' is write-once: its entries cannot expire (only those of a versioned table)");
         }
-        Standing.Current current = standing.current(put.table(), put.key());
+        Standing.Current current =
+                notIndexed ? standing.currentPlanned(put.table(), put.key()) : standing.current(put.table(), put.key());
         if (current == null) {
             return new Finding.Adds(Planned.of(put, salt, batch.prepared(number)));
         }

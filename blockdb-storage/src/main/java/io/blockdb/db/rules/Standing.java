@@ -6,12 +6,14 @@ import io.blockdb.base.IndexHit;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Batch;
+import io.blockdb.db.Operation;
 import io.blockdb.db.Planned;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.index.Sieve;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.StoredValue;
@@ -20,11 +22,13 @@ import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -160,14 +164,39 @@ public final class Standing {
     /** The newest entry of a key, or null if the key has none. */
     @Nullable
     Current current(TableName table, byte[] key) throws IOException {
-        if (!planned.isEmpty()) {
-            Integer number = newestPlanned().get(new KeyOf(table, key));
-            if (number != null) {
-                return new Current(firstSequence + number, planned.get(number), null);
-            }
+        Current inBlock = currentPlanned(table, key);
+        if (inBlock != null) {
+            return inBlock;
         }
         IndexHit hit = index.get(table, key, Long.MAX_VALUE);
         return hit == null ? null : new Current(hit.sequence(), null, IndexValue.decode(hit));
+    }
+
+    /** The newest planned entry of a key, or null. */
+    @Nullable
+    Current currentPlanned(TableName table, byte[] key) {
+        Integer number = planned.isEmpty() ? null : newestPlanned().get(new KeyOf(table, key));
+        return number == null ? null : new Current(firstSequence + number, planned.get(number), null);
+    }
+
+    /** The numbers of the puts to a table whose keys are certainly not in the index. */
+    BitSet notIndexed(TableName table, List<Operation> operations) {
+        int[] puts = IntStream.range(0, operations.size())
+                .filter(i -> operations.get(i) instanceof Operation.Put put
+                        && put.table().equals(table))
+                .toArray();
+        BitSet absent = new BitSet(operations.size());
+        for (int from = 0; from < puts.length; from += Sieve.KEYS_MAX) {
+            byte[][] keys = new byte[Math.min(Sieve.KEYS_MAX, puts.length - from)][];
+            for (int i = 0; i < keys.length; i++) {
+                keys[i] = ((Operation.Put) operations.get(puts[from + i])).key();
+            }
+            boolean[] possible = Sieve.mayHave(index, table, keys);
+            for (int i = 0; i < keys.length; i++) {
+                absent.set(puts[from + i], !possible[i]);
+            }
+        }
+        return absent;
     }
 
     /** The entries of a table in the index, without the planned ones. The caller closes the cursor. */

@@ -1,0 +1,75 @@
+package io.blockdb.db;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.base.TableName;
+import io.blockdb.testing.Seed;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The keys of a large batch are looked for together. That must miss no key of a write-once table, wherever it is. */
+@Timeout(120)
+class LargeBatchesTest {
+    private static final TableName OTHER = TableName.of("other");
+    private static final byte[] FIRST = {1};
+    private static final byte[] SECOND = {2};
+
+    private final Random random = Seed.random();
+    private final List<byte[]> written = new ArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    private BlockDb open() throws IOException {
+        return BlockDb.open(
+                directory, Options.defaults().withMemtableSizeLimit(64 << 10).withWalSyncIntervalMillis(3_600_000));
+    }
+
+    private byte[] freshKey() {
+        return Long.toHexString(random.nextLong()).getBytes(UTF_8);
+    }
+
+    private void writeFresh(BlockDb db, int count) throws IOException {
+        WriteBatch batch = new WriteBatch();
+        for (int i = 0; i < count; i++) {
+            written.add(freshKey());
+            batch.put(TableName.DEFAULT, written.get(written.size() - 1), FIRST);
+        }
+        db.write(batch);
+    }
+
+    @Test
+    void everyKeyThatExistsIsNamed() throws IOException {
+        try (BlockDb db = open()) {
+            for (int round = 0; round < 200; round++) {
+                writeFresh(db, 1 + random.nextInt(150));
+                WriteBatch batch = new WriteBatch();
+                List<Integer> existing = new ArrayList<>();
+                int next = random.nextInt(written.size());
+                for (int i = 0, size = 8 + random.nextInt(300); i < size; i++) {
+                    boolean old = (i == size - 1 || random.nextInt(10) == 0) && existing.size() < written.size();
+                    if (old) {
+                        existing.add(i);
+                        batch.put(TableName.DEFAULT, written.get(next++ % written.size()), SECOND);
+                    } else {
+                        batch.put(random.nextInt(10) == 0 ? OTHER : TableName.DEFAULT, freshKey(), SECOND);
+                    }
+                }
+                assertEquals(
+                        existing,
+                        assertThrows(DuplicateKeyException.class, () -> db.write(batch))
+                                .operations());
+            }
+            assertTrue(db.stats().compactions() > 0, "some keys were below level 0");
+        }
+    }
+}

@@ -30,7 +30,7 @@ public final class ClusterPart extends ServersPart {
     private static final int KILL_MOMENT_MILLIS = 200;
 
     // The seconds that the later phases need, at most.
-    private static final double SHARDS_SECONDS = 120;
+    private static final double SHARDS_SECONDS = 240;
     private static final double CATCH_UP_SECONDS = 90;
     private static final double KILL_SECONDS = 20;
 
@@ -41,7 +41,7 @@ public final class ClusterPart extends ServersPart {
     private int behind = 1000;
 
     public ClusterPart() {
-        super("cluster", 11, 1.2, 110);
+        super("cluster", 20, 1.2, 300);
     }
 
     @Override
@@ -99,7 +99,7 @@ public final class ClusterPart extends ServersPart {
                 attempt("the warm-up of the Java client", () -> http.measure(row.step(), scaled(12, 0.3)));
             }
             warmUp("three members", grpc.members(), rows, 1);
-            warmUp("one server", alone, rows, 0.14);
+            warmUp("one server", alone, rows, 0.1);
             runOnce(etcd.members(), rows);
             rounds(SHARDS_SECONDS + CATCH_UP_SECONDS + 2 * KILL_SECONDS, round -> takeTurns(BESIDE_ETCD, rows, round));
         }
@@ -115,7 +115,7 @@ public final class ClusterPart extends ServersPart {
                     List.of(oneLedger, new Contender(FOUR_SHARDS, sharded, Protocol.GRPC)),
                     Step.PUT_SPREAD_64,
                     Step.TRANSACTION_SPREAD_64);
-            warmUp("three members with four shards", sharded, rows, 0.6);
+            warmUp("three members with four shards", sharded, rows, 0.5);
             runOnce(oneLedger.members(), rows);
             rounds(CATCH_UP_SECONDS + 3 * KILL_SECONDS, round -> takeTurns(WITH_SHARDS, rows, round));
         }

@@ -25,11 +25,14 @@ public abstract class ServersPart extends Part {
     /** The compilers count as idle below this part of the servers' processor time. */
     private static final double COMPILERS_IDLE = 0.03;
 
+    /** The compilers pause now and then, so a shorter time does not show that they are done. */
+    private static final double PASS_SECONDS_MIN = 5;
+
     /** The servers count as idle below this part of one core. */
     private static final double SERVERS_IDLE = 0.25;
 
     private static final long IDLE_POLL_MILLIS = 100;
-    private static final int IDLE_POLLS_MAX = 10;
+    private static final int IDLE_POLLS_MAX = 100;
 
     private static final Pattern ETCD_VERSION = Pattern.compile("etcd Version: ((\\d+)\\.(\\d+)\\S*)");
     private static final String GET_ETCD = " Debian 13 has 3.5 in etcd-server, whose program also runs on Debian 12"
@@ -169,7 +172,9 @@ public abstract class ServersPart extends Part {
                 long passBegun = System.nanoTime();
                 long all = ProcessorTime.of(processes);
                 Map<Path, Long> compilers = ProcessorTime.ofCompilers(processes);
-                runOnce(members, rows);
+                do {
+                    runOnce(members, rows);
+                } while (System.nanoTime() - passBegun < scaled(PASS_SECONDS_MIN, 0) * 1e9);
                 compiling = ProcessorTime.ofCompilersSince(compilers, processes)
                         / (double) Math.max(1, ProcessorTime.of(processes) - all);
                 pass = System.nanoTime() - passBegun;
@@ -206,7 +211,7 @@ public abstract class ServersPart extends Part {
         }
     }
 
-    /** Waits up to a second for the background work that the last measurement has left. */
+    /** Waits up to ten seconds for the background work that the last measurement has left. The next one must not pay for it. */
     final void settle() throws IOException, InterruptedException {
         Child.sync();
         List<ProcessHandle> processes =

@@ -91,8 +91,11 @@ public abstract class Part implements Callable<Integer> {
         if (Double.isFinite(secondsLeft())) {
             timer.schedule(new TimeOver(), (long) Math.max(0, secondsLeft() * 1e3));
         }
+        double stolen = Machine.stolenSeconds();
         attempt("the rest of this part", this::measure);
         timer.cancel();
+        stolen = Machine.stolenSeconds() - stolen;
+        fact("time taken by the host", String.format(Locale.ROOT, "%.1f %%", 100 * stolen / seconds()));
         fact("duration", String.format(Locale.ROOT, "%.0f s", seconds()));
         Runtime.getRuntime().removeShutdownHook(cleaner);
         Directories.delete(directory());

@@ -99,7 +99,7 @@ public final class ClusterPart extends ServersPart {
                 attempt("the warm-up of the Java client", () -> http.measure(row.step(), scaled(12, 0.3)));
             }
             warmUp("three members", grpc.members(), rows, 1);
-            warmUp("one server", alone, rows, 0.1);
+            warmUp("one server", alone, rows, 0.15);
             runOnce(etcd.members(), rows);
             rounds(SHARDS_SECONDS + CATCH_UP_SECONDS + 2 * KILL_SECONDS, round -> takeTurns(BESIDE_ETCD, rows, round));
         }

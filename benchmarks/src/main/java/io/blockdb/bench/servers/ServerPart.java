@@ -27,7 +27,7 @@ public final class ServerPart extends ServersPart {
     private String redisServer = "redis-server";
 
     public ServerPart() {
-        super("server", 4, 1, 55);
+        super("server", 4, 1, 90);
     }
 
     @Override

@@ -20,7 +20,9 @@
 
   <modules>
     <module>tools/testing</module>
+    <module>blockdb-proof</module>
     <module>blockdb-storage</module>
+    <module>blockdb-files</module>
     <module>blockdb-raft</module>
     <module>blockdb-server</module>
     <module>blockdb-client</module>
@@ -45,6 +47,9 @@
     <argLine/>
     <!-- Most tests end before the second compiler pays, and it would take a core from the servers that they start. -->
     <blockdb.jvm.compiler>-XX:TieredStopAtLevel=1</blockdb.jvm.compiler>
+    <!-- For modules whose tests hash and sign much. Only the second compiler uses the SHA-256 of the processor, so it
+         compiles the cryptography of the JDK, and nothing else. -->
+    <blockdb.jvm.cryptography>-XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=../tools/testing/compiler-directives.json</blockdb.jvm.cryptography>
     <blockdb.jvm.tests>-Xmx1g ${blockdb.jvm.compiler} -XX:+UseParallelGC</blockdb.jvm.tests>
     <!-- Surefire's and failsafe's own properties. Several JVMs share the test classes of a module, so tests must share no
          port and no file. The profiles full and soak leave out fewer JUnit tags. -->
@@ -93,7 +98,17 @@
     <dependencies>
       <dependency>
         <groupId>io.blockdb</groupId>
+        <artifactId>blockdb-proof</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.blockdb</groupId>
         <artifactId>blockdb-storage</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.blockdb</groupId>
+        <artifactId>blockdb-files</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -115,6 +130,21 @@
         <groupId>io.blockdb</groupId>
         <artifactId>blockdb-testing</artifactId>
         <version>${project.version}</version>
+        <scope>test</scope>
+      </dependency>
+      <!-- Test classes that later modules use too: the test vectors, and the file system in memory. -->
+      <dependency>
+        <groupId>io.blockdb</groupId>
+        <artifactId>blockdb-proof</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.blockdb</groupId>
+        <artifactId>blockdb-storage</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
         <scope>test</scope>
       </dependency>
 
@@ -270,7 +300,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
       </dependency>
       <!-- Both bring a module for logins at cloud services, in different versions. Jedis needs its classes. -->

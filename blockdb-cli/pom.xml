@@ -23,6 +23,10 @@
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-storage</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-files</artifactId>
+    </dependency>
     <!-- For checking against remembered checkpoints, and for JSON and events. The HTTP client in it is not used, because it takes long to load. -->
     <dependency>
       <groupId>io.blockdb</groupId>
@@ -69,11 +73,6 @@
     <dependency>
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-server</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

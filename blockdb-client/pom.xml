@@ -18,50 +18,21 @@
   </properties>
 
   <dependencies>
-    <!-- The client uses only types of the engine that need nothing but the JDK. -->
+    <!-- Released methods of the client take and return types of the engine. -->
     <dependency>
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-storage</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>net.openhft</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>at.yawk.lz4</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.slf4j</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-core</artifactId>
     </dependency>
 
-    <!-- The tests run a server, which needs the dependencies excluded above. Most return with it; the rest are listed. -->
+    <!-- The tests run a server. -->
     <dependency>
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-server</artifactId>
       <version>${project.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>net.openhft</groupId>
-      <artifactId>chronicle-bytes</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>at.yawk.lz4</groupId>
-      <artifactId>lz4-java</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -45,6 +45,16 @@
       </exclusions>
     </dependency>
     <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-files</artifactId>
+      <exclusions>
+        <exclusion>
+          <groupId>org.jspecify</groupId>
+          <artifactId>jspecify</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>io.javalin</groupId>
       <artifactId>javalin</artifactId>
     </dependency>
@@ -100,11 +110,6 @@
     </dependency>
 
     <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
       <scope>test</scope>
@@ -127,6 +132,11 @@
     <dependency>
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-testing</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-storage</artifactId>
+      <type>test-jar</type>
     </dependency>
   </dependencies>
   <build>

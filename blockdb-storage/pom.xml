@@ -10,15 +10,17 @@
 
   <artifactId>blockdb-storage</artifactId>
   <name>BlockDB storage</name>
-  <description>The embeddable engine: ledger, index, proofs. Usable alone.</description>
+  <description>The embeddable engine, and the service over it.</description>
 
   <properties>
-    <!-- These tests hash and sign much, and only the second compiler uses the SHA-256 of the processor. So it compiles the
-         cryptography of the JDK, and nothing else. -->
-    <blockdb.jvm.compiler>-XX:+UnlockDiagnosticVMOptions -XX:-DisplayVMOutput -XX:CompilerDirectivesFile=src/test/jvm/compiler-directives.json</blockdb.jvm.compiler>
+    <blockdb.jvm.compiler>${blockdb.jvm.cryptography}</blockdb.jvm.compiler>
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-proof</artifactId>
+    </dependency>
     <dependency>
       <groupId>net.openhft</groupId>
       <artifactId>chronicle-bytes</artifactId>
@@ -37,11 +39,6 @@
     </dependency>
 
     <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
@@ -50,47 +47,31 @@
       <groupId>io.blockdb</groupId>
       <artifactId>blockdb-testing</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.blockdb</groupId>
+      <artifactId>blockdb-proof</artifactId>
+      <type>test-jar</type>
+    </dependency>
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>src/main/resources</directory>
-      </resource>
-      <!-- An evidence file contains the verifier of the JavaScript client, and lit-html. -->
-      <resource>
-        <targetPath>io/blockdb/evidence/verifier</targetPath>
-        <directory>../clients/js/src/verifier</directory>
-      </resource>
-      <resource>
-        <targetPath>io/blockdb/evidence/lit</targetPath>
-        <directory>${project.build.directory}/webjars/META-INF/resources/webjars/lit-html/${lit-html.version}</directory>
-        <includes>
-          <include>lit-html.js</include>
-        </includes>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
+        <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <id>lit-html</id>
+            <id>shared-test-classes</id>
             <goals>
-              <goal>unpack</goal>
+              <goal>test-jar</goal>
             </goals>
-            <phase>generate-resources</phase>
             <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>org.webjars.npm</groupId>
-                  <artifactId>lit-html</artifactId>
-                  <version>${lit-html.version}</version>
-                </artifactItem>
-              </artifactItems>
-              <includes>**/lit-html.js</includes>
-              <outputDirectory>${project.build.directory}/webjars</outputDirectory>
+              <!-- Maven wants the jar also when it skips the tests. It is empty then. -->
+              <skip>false</skip>
+              <includes>
+                <include>io/blockdb/io/Memory*</include>
+                <include>io/blockdb/io/Faults*</include>
+              </includes>
             </configuration>
           </execution>
         </executions>

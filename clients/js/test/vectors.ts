@@ -4,7 +4,7 @@ import { describe, test } from "node:test";
 import { checkState, parseSigners, Refused } from "blockdb/verifier";
 import { base64 } from "./support.js";
 
-const file = `${process.env.BLOCKDB_SOURCES}/blockdb-storage/src/test/resources/vectors/state-v1.json`;
+const file = `${process.env.BLOCKDB_SOURCES}/blockdb-proof/src/test/resources/vectors/state-v1.json`;
 const { vkeys, answers } = JSON.parse(readFileSync(file, "utf8"));
 const signers = parseSigners(vkeys.map((key: string) => [key]));
 

@@ -20,7 +20,7 @@ from blockdb import Client, Delete, Put, _verifier
 from blockdb._proofs import keyring_of
 from support import ADMIN, ROOT, Asked, Proxy, Reply, Server, b64, found, problem
 
-VECTORS = json.loads((ROOT / "blockdb-storage/src/test/resources/vectors/state-v1.json").read_bytes())
+VECTORS = json.loads((ROOT / "blockdb-proof/src/test/resources/vectors/state-v1.json").read_bytes())
 LONG = b"p" * 250
 KEYS = [b"a", b"b", b"b\0", b"c/1", b"c/2", b"c/3", LONG, b"\xff"]
 

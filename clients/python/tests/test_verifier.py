@@ -15,7 +15,7 @@ from blockdb import _verifier
 from blockdb._proofs import signature_holds
 from support import ROOT, Asked, Proxy, Reply, Witness, found
 
-VECTORS = json.loads((ROOT / "blockdb-storage/src/test/resources/vectors/ledger-v1.json").read_bytes())
+VECTORS = json.loads((ROOT / "blockdb-proof/src/test/resources/vectors/ledger-v1.json").read_bytes())
 
 
 @pytest.fixture(autouse=True)

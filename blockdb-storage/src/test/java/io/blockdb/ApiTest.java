@@ -11,13 +11,6 @@ class ApiTest {
     @Test
     void offersWhatTheListsSay() throws Exception {
         ApiCheck.check(
-                List.of(
-                        "io.blockdb.access",
-                        "io.blockdb.base",
-                        "io.blockdb.db",
-                        "io.blockdb.proof",
-                        "io.blockdb.signers"),
-                DeadlockException.class,
-                DiskFullException.class);
+                List.of("io.blockdb.db", "io.blockdb.signers"), DeadlockException.class, DiskFullException.class);
     }
 }

@@ -15,6 +15,7 @@ import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;
 import io.blockdb.db.VerifyScope;
+import io.blockdb.proof.Receipt;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
@@ -176,10 +177,10 @@ class AdminTest {
         }
     }
 
-    /** The client's pom leaves out the libraries of the engine, although the client shares some types with it. */
+    /** A program that lists its jars by hand needs none of the engine's libraries for the client. */
     @Test
     void theClientNeedsOnlyJacksonsCore() throws Exception {
-        URL[] path = Stream.of(BlockDbClient.class, BlockDb.class, JsonFactory.class, Program.class)
+        URL[] path = Stream.of(BlockDbClient.class, BlockDb.class, Receipt.class, JsonFactory.class, Program.class)
                 .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
                 .toArray(URL[]::new);
         try (URLClassLoader loader = new URLClassLoader(path, ClassLoader.getPlatformClassLoader())) {

@@ -30,7 +30,6 @@ class ArchitectureTest {
                 "javax.net.ssl..",
                 "io.blockdb.client..",
                 "io.blockdb.proof",
-                "io.blockdb.anchors",
                 "io.blockdb.base",
                 "io.blockdb.access",
                 "io.blockdb.service",
@@ -45,7 +44,7 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    /** These classes lead to the engine's libraries, which the client's pom leaves out. */
+    /** These classes lead to the engine's libraries, which the client does not need. */
     @Test
     void theClientOpensNoDatabase() {
         noClasses()

@@ -153,6 +153,24 @@ class ArchitectureTest {
                         || type.getFullName().equals("io.blockdb.ledger.DiskFullException"));
     }
 
+    /** The witness knows nothing of a database or of the server that offers it. */
+    @Test
+    void theWitnessUsesOnlyProofsAndFiles() {
+        List<String> allowed = List.of(
+                "java..",
+                "org.jspecify..",
+                "org.slf4j..",
+                "com.google.errorprone..",
+                "io.blockdb.base",
+                "io.blockdb.io",
+                "io.blockdb.proof",
+                "io.blockdb.witness");
+        ArchRuleDefinition.classes()
+                .should()
+                .onlyDependOnClassesThat(isPrimitiveOrIn(allowed))
+                .check(new ClassFileImporter().importPath("target/classes/io/blockdb/witness"));
+    }
+
     @Test
     void facesReachDataOnlyThroughAGuard() {
         noClasses()

@@ -3,7 +3,6 @@ package io.blockdb.db;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.blockdb.anchors.AnchorFiles;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.io.MemoryFileSystem;
@@ -30,8 +29,7 @@ class StampsInBackupsTest {
     }
 
     private String stamp(BlockDb db, long blocks) throws IOException {
-        Path directory = new AnchorFiles(disk, Workload.ROOT, db.engine().ledgerId()).directory();
-        String name = Workload.ROOT.relativize(directory) + "/stamps/%016d".formatted(blocks);
+        String name = "anchors/%s/stamps/%016d".formatted(db.engine().ledgerId(), blocks);
         at(Workload.ROOT).put(name, STAMP);
         return name;
     }

@@ -1,11 +1,11 @@
 package io.blockdb.cli.cluster;
 
+import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.RemoteSource;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.text.Counts;
 import io.blockdb.text.Text;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
-import io.blockdb.client.wire.NotAllowedException;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;

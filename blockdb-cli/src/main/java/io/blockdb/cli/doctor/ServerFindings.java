@@ -1,8 +1,8 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.remote.Health;
 import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.client.wire.Health;
 import java.io.IOException;
 import java.util.List;
 

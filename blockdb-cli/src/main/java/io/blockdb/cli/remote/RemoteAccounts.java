@@ -5,7 +5,6 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.cli.database.Accounts;
 import io.blockdb.client.wire.AccountCalls;
-import io.blockdb.client.wire.RemoteStore;
 import java.io.IOException;
 import java.util.List;
 

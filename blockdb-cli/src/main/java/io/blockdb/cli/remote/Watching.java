@@ -5,7 +5,6 @@ import io.blockdb.client.wire.Connection;
 import io.blockdb.client.wire.EntryCalls;
 import io.blockdb.client.wire.EventParser;
 import io.blockdb.client.wire.Problem;
-import io.blockdb.client.wire.Refusal;
 import io.blockdb.client.wire.Request;
 import io.blockdb.client.wire.ServerEvent;
 import io.blockdb.service.ErrorCode;

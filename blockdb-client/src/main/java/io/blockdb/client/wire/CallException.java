@@ -6,7 +6,7 @@ import java.net.URI;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A call has failed. The Java client and {@link RemoteStore} turn this into the exceptions of their users. */
+/** A call has failed. The Java client and the command line turn this into the exceptions of their users. */
 public final class CallException extends IOException implements ErrorCode.Source {
     private static final long serialVersionUID = 1L;
 
@@ -82,7 +82,7 @@ public final class CallException extends IOException implements ErrorCode.Source
         return inDoubt;
     }
 
-    CallException inDoubt(boolean doubt) {
+    public CallException inDoubt(boolean doubt) {
         inDoubt = doubt;
         return this;
     }

@@ -45,7 +45,7 @@ public final class Request {
         this.repeat = repeat;
     }
 
-    static Request get(String path) {
+    public static Request get(String path) {
         return new Request("GET", path, null, Repeat.READ);
     }
 
@@ -69,7 +69,7 @@ public final class Request {
     }
 
     /** Adds a parameter, unless it is null or false. */
-    Request with(String name, @Nullable Object value) {
+    public Request with(String name, @Nullable Object value) {
         if (value != null && !value.equals(false)) {
             String text = value instanceof byte[] bytes ? base64(bytes) : value.toString();
             path.append(path.indexOf("?") < 0 ? '?' : '&')
@@ -98,7 +98,7 @@ public final class Request {
     }
 
     /** Marks a request that may take very long. */
-    Request slow() {
+    public Request slow() {
         slow = true;
         return this;
     }
@@ -108,7 +108,7 @@ public final class Request {
     }
 
     /** The call that reads the fields of a success. */
-    <T> Call<T> reading(Call.Reader<Fields, T> reader) {
+    public <T> Call<T> reading(Call.Reader<Fields, T> reader) {
         return Call.of(this, answer -> reader.read(answer.success()));
     }
 

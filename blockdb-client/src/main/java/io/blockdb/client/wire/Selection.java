@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Selection {
     /** The most entries that a page can have. */
-    static final int PAGE_MAX = 1000;
+    public static final int PAGE_MAX = 1000;
 
     private final TableName table;
     private final String path;
@@ -113,7 +113,7 @@ public final class Selection {
     }
 
     /** As {@link #find(TableName, Map)}. The caller takes the chosen fields from the values. */
-    static Selection find(Query query) {
+    public static Selection find(Query query) {
         Map<String, Object> parameters = new HashMap<>(Map.of(
                 "where",
                 query.where(),

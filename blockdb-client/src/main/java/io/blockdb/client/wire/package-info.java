@@ -1,7 +1,7 @@
 /**
  * BlockDB's HTTP interface, as the client and the command line share it. The classes named {@code …Calls} build requests
- * and parse answers. {@code Attempts} decides what is repeated, and a {@code Transport} carries it. {@code RemoteStore}
- * is a {@code Store} on top of them. Not part of the API: it may change in any version.
+ * and parse answers. {@code Attempts} decides what is repeated, and a {@code Transport} carries it.
+ * Not part of the API: it may change in any version.
  */
 @NullMarked
 package io.blockdb.client.wire;

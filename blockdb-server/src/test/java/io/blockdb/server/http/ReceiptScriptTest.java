@@ -18,7 +18,7 @@ class ReceiptScriptTest {
         Process node = new ProcessBuilder(
                         Program.NODE.require(),
                         "src/test/js/check_receipt_test.mjs",
-                        "../blockdb-storage/src/test/resources/vectors/ledger-v1.json",
+                        "../blockdb-proof/src/test/resources/vectors/ledger-v1.json",
                         sample + "receipt.json",
                         sample + "blockdb.vkey")
                 .redirectError(ProcessBuilder.Redirect.INHERIT)

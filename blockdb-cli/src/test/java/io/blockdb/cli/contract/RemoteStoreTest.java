@@ -1,17 +1,21 @@
-package io.blockdb.client;
+package io.blockdb.cli.contract;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.TableName;
+import io.blockdb.cli.remote.Credentials;
+import io.blockdb.cli.remote.RemoteStore;
+import io.blockdb.cli.remote.UrlTransport;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.RemoteStore;
+import io.blockdb.client.wire.Connection;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.server.Server;
+import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.At;
 import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
@@ -20,14 +24,13 @@ import io.blockdb.service.Moment;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import io.blockdb.service.Written;
-import io.blockdb.testing.StoreContract;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -38,25 +41,20 @@ class RemoteStoreTest extends StoreContract {
     private static final byte[] KEY = {'k'};
 
     private Server server;
-    private Sender sender;
     private RemoteStore store;
 
     @BeforeAll
     void start(@TempDir Path temp) throws IOException {
-        server = Servers.start(temp);
-        Duration minute = Duration.ofMinutes(1);
-        HttpClient http =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-        sender = new Sender(
-                List.of(URI.create("http://127.0.0.1:" + server.port())),
-                new HttpTransport(http, () -> null, minute, minute, 1 << 20, Timing.SYSTEM),
-                null);
-        store = new RemoteStore(sender.connection(), null);
+        server = Server.start(ServerConfig.of(
+                Map.of("database.data_dir", temp.toString(), "server.port", "0", "server.shutdown_timeout", "0s")));
+        List<URI> servers = List.of(URI.create("http://127.0.0.1:" + server.port()));
+        UrlTransport transport =
+                new UrlTransport(servers, new Credentials(null, null), 0, "test", LockSupport::parkNanos);
+        store = new RemoteStore(new Connection(servers, transport), null);
     }
 
     @AfterAll
     void stop() throws IOException {
-        sender.close();
         server.close();
     }
 

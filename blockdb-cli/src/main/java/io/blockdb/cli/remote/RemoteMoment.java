@@ -1,8 +1,13 @@
-package io.blockdb.client.wire;
+package io.blockdb.cli.remote;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.Selection;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Hold;

@@ -1,6 +1,15 @@
-package io.blockdb.client.wire;
+package io.blockdb.cli.remote;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.Connection;
+import io.blockdb.client.wire.Errand;
+import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.TxCalls;
+import io.blockdb.client.wire.Write;
+import io.blockdb.client.wire.Writer;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
 import io.blockdb.db.Operation;

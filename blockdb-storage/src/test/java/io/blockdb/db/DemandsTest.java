@@ -1,10 +1,21 @@
-package io.blockdb.proof;
+package io.blockdb.db;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.blockdb.db.BlockDb;
-import io.blockdb.db.Options;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.Demands;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.NoteSigner;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ReceiptVerifier;
+import io.blockdb.proof.SavedText;
+import io.blockdb.proof.SignedNote;
+import io.blockdb.proof.Signer;
+import io.blockdb.proof.TimeStamp;
+import io.blockdb.proof.VerifierKey;
+import io.blockdb.proof.WitnessPolicy;
 import io.blockdb.testing.Program;
 import io.blockdb.testing.StampAuthority;
 import io.blockdb.tls.PemFile;

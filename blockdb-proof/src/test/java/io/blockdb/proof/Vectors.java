@@ -62,6 +62,30 @@ public record Vectors(Map<String, @Nullable Object> fields) {
         };
     }
 
+    /** This object as JSON, with its fields in the order of the file, whatever their types are. */
+    public String json() {
+        List<String> members = new ArrayList<>();
+        fields.forEach((name, value) -> members.add("\"" + name + "\":" + jsonOf(value)));
+        return "{" + String.join(",", members) + "}";
+    }
+
+    private static String jsonOf(@Nullable Object value) {
+        if (value instanceof String text) {
+            return "\""
+                    + text.replace("\\", "\\\\")
+                            .replace("\"", "\\\"")
+                            .replace("\n", "\\n")
+                            .replace("\r", "\\r")
+                            .replace("\t", "\\t")
+                            .replace("\0", "\\u0000")
+                    + "\"";
+        }
+        if (value instanceof List<?> list) {
+            return "[" + String.join(",", list.stream().map(Vectors::jsonOf).toList()) + "]";
+        }
+        return String.valueOf(value);
+    }
+
     public boolean isNull(String name) {
         return fields.get(name) == null;
     }

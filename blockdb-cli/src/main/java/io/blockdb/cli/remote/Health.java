@@ -1,5 +1,8 @@
-package io.blockdb.client.wire;
+package io.blockdb.cli.remote;
 
+import io.blockdb.client.wire.AdminCalls;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.Fields;
 import io.blockdb.db.Clocks;
 import java.io.IOException;
 import java.util.List;

@@ -1,8 +1,11 @@
-package io.blockdb.client.wire;
+package io.blockdb.cli.remote;
 
 import io.blockdb.anchors.Acceptance;
 import io.blockdb.anchors.Anchored;
 import io.blockdb.base.LedgerId;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.Request;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.blockdb.client.wire;
+package io.blockdb.cli.database;
 
 import io.blockdb.service.ErrorCode;
 import java.io.IOException;

@@ -15,7 +15,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -27,32 +26,6 @@ class ReceiptVectorsTest {
     @BeforeAll
     static void load() throws Exception {
         vectors = Vectors.load();
-    }
-
-    /** The receipt of a vector as JSON, with its fields in the order of LEDGER.md, whatever their types are. */
-    private static String json(Vectors receipt) {
-        List<String> fields = new ArrayList<>();
-        receipt.fields().forEach((name, value) -> fields.add("\"" + name + "\":" + json(value)));
-        return "{" + String.join(",", fields) + "}";
-    }
-
-    private static String json(@Nullable Object value) {
-        if (value instanceof String text) {
-            return "\""
-                    + text.replace("\\", "\\\\")
-                            .replace("\"", "\\\"")
-                            .replace("\n", "\\n")
-                            .replace("\r", "\\r")
-                            .replace("\t", "\\t")
-                            .replace("\0", "\\u0000")
-                    + "\"";
-        }
-        if (value instanceof List<?> list) {
-            return "["
-                    + String.join(
-                            ",", list.stream().map(ReceiptVectorsTest::json).toList()) + "]";
-        }
-        return String.valueOf(value);
     }
 
     private static List<Signer> signers(List<List<String>> texts) throws MalformedException {
@@ -101,7 +74,7 @@ class ReceiptVectorsTest {
                     .toList();
             for (Vectors expected : ledger.objects("receipts")) {
                 Vectors fields = expected.object("receipt");
-                ProvedEntry proved = verify(json(fields), signers, (int) ledger.number("threshold"));
+                ProvedEntry proved = verify(fields.json(), signers, (int) ledger.number("threshold"));
                 assertEquals(expected.flag("deleted"), proved.deletion());
                 assertEquals(expected.flag("value_proved"), proved.value() != null);
                 assertEquals(expected.string("author"), proved.author());
@@ -110,7 +83,7 @@ class ReceiptVectorsTest {
                 assertEquals(expected.flag("joined_to_next"), proved.joinedToNext());
                 assertEquals(fields.string("table"), proved.table().toString());
                 assertArrayEquals(fields.base64("key"), proved.key());
-                assertEquals(json(fields), Receipt.parse(json(fields)).toJson());
+                assertEquals(fields.json(), Receipt.parse(fields.json()).toJson());
                 count++;
             }
         }
@@ -122,7 +95,7 @@ class ReceiptVectorsTest {
         List<List<String>> signers = List.of(
                 List.of(vectors.objects("ledgers").get(0).objects("keys").get(0).string("verifier_key")));
         for (Vectors refused : vectors.objects("refused_receipts")) {
-            assertEquals(false, holds(() -> verify(json(refused.object("receipt")), signers, 1)), refused.why());
+            assertEquals(false, holds(() -> verify(refused.object("receipt").json(), signers, 1)), refused.why());
         }
     }
 
@@ -133,7 +106,7 @@ class ReceiptVectorsTest {
         for (Vectors vector : crafted.objects("receipts")) {
             assertEquals(
                     vector.flag("accepted"),
-                    holds(() -> verify(json(vector.object("receipt")), signers, (int) crafted.number("threshold"))),
+                    holds(() -> verify(vector.object("receipt").json(), signers, (int) crafted.number("threshold"))),
                     vector.why());
         }
     }
@@ -218,7 +191,8 @@ class ReceiptVectorsTest {
         Vectors ledger = vectors.objects("ledgers").get(0);
         List<List<String>> signers =
                 List.of(List.of(ledger.objects("keys").get(0).string("verifier_key")));
-        Receipt good = Receipt.parse(json(ledger.objects("receipts").get(3).object("receipt")));
+        Receipt good = Receipt.parse(
+                ledger.objects("receipts").get(3).object("receipt").json());
         byte[] json = good.toJsonBytes();
         for (long bit : Sample.places(0, 8L * json.length - 1, 8)) {
             byte[] altered = json.clone();

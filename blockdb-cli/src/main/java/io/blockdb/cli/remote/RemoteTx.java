@@ -1,6 +1,10 @@
-package io.blockdb.client.wire;
+package io.blockdb.cli.remote;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.TxCalls;
+import io.blockdb.client.wire.Write;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.KeyRange;

@@ -1,4 +1,4 @@
-package io.blockdb.testing;
+package io.blockdb.cli.contract;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;

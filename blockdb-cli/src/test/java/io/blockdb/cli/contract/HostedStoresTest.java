@@ -1,4 +1,4 @@
-package io.blockdb.testing;
+package io.blockdb.cli.contract;
 
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -21,6 +21,7 @@ import io.blockdb.service.Entry;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
+import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -1,5 +1,8 @@
-package io.blockdb.client.wire;
+package io.blockdb.cli.remote;
 
+import io.blockdb.cli.database.NotAllowedException;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.Problem;
 import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.RefusedException;

@@ -1,5 +1,6 @@
-package io.blockdb.client.wire;
+package io.blockdb.cli.remote;
 
+import io.blockdb.client.wire.Selection;
 import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
 import java.io.IOException;

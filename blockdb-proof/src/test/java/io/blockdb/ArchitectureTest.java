@@ -1,0 +1,15 @@
+package io.blockdb;
+
+import io.blockdb.testing.ModuleRules;
+import java.util.List;
+import java.util.Map;
+
+/** Says which package may import which. */
+class ArchitectureTest extends ModuleRules {
+    ArchitectureTest() {
+        super(
+                Map.of("base", List.of(), "proof", List.of("base"), "access", List.of("base")),
+                Map.of("proof", List.of("javax.security.auth.x500..")),
+                List.of());
+    }
+}

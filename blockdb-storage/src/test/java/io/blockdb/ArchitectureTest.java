@@ -111,7 +111,8 @@ class ArchitectureTest extends ModuleRules {
                 .filter(files -> files.size() > 1)
                 .collect(Collectors.toSet());
         assertEquals(
-                Set.of(Set.of("Transaction", "TransactionBody", "Transactions"), Set.of("View", "KeyCursor")), circles);
+                Set.of(Set.of("Transaction", "TransactionBody", "Transactions"), Set.of("ReadView", "KeyCursor")),
+                circles);
     }
 
     private static String fileOf(JavaClass type) {
@@ -139,11 +140,11 @@ class ArchitectureTest extends ModuleRules {
                 .that()
                 .resideOutsideOfPackage("io.blockdb.io..")
                 .and()
-                .doNotHaveFullyQualifiedName("io.blockdb.db.index.WriteRoom")
+                .doNotHaveFullyQualifiedName("io.blockdb.db.index.WriteStallController")
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.BlockDb")
                 .and()
-                .doNotHaveFullyQualifiedName("io.blockdb.db.index.Chore")
+                .doNotHaveFullyQualifiedName("io.blockdb.db.index.RetriedTask")
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.Timings")
                 .and()

@@ -1,10 +1,10 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.Mistyped;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.RootCommand;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.TypoSuggestions;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.Style;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -22,15 +22,15 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Runs one command: parses the arguments, calls the command, and turns an exception into one line and an exit code. */
 public final class Cli {
-    private final Session session;
+    private final CliSession session;
 
-    public Cli(Session session) {
+    public Cli(CliSession session) {
         this.session = session;
     }
 
     /** Runs the command of the process. */
     int runProcess(String... decoded) {
-        String[] arguments = Arguments.restore(decoded);
+        String[] arguments = ProcessArguments.restore(decoded);
         if (arguments == null) {
             session.messages()
                     .error("an argument is not valid UTF-8; --key-encoding and --value-encoding take bytes as hex or"
@@ -125,7 +125,7 @@ public final class Cli {
         } catch (IOException unwritable) {
             e.addSuppressed(unwritable);
         }
-        int code = Failure.of(e).report(session.messages());
+        int code = ErrorReport.of(e).report(session.messages());
         if (debug) {
             e.printStackTrace(session.messages().stream());
         }
@@ -136,22 +136,23 @@ public final class Cli {
     private int refuse(ParameterException e, String[] arguments) {
         CommandLine command = e.getCommandLine();
         String message = String.valueOf(e.getMessage());
-        session.mistake(Mistyped.index(e, arguments));
+        session.refusedArgument(TypoSuggestions.index(e, arguments));
         if (e instanceof UnmatchedArgumentException unmatched) {
             // The tree may not contain the command that the user meant.
             if (command.getParent() == null && command.getSubcommands().size() < 10) {
                 command = CommandTree.whole(session);
             }
-            message = Mistyped.message(command, unmatched.getUnmatched());
+            message = TypoSuggestions.message(command, unmatched.getUnmatched());
         } else {
-            message = Mistyped.suggest(message, e);
+            message = TypoSuggestions.suggest(message, e);
         }
         String name = command.getCommandSpec().qualifiedName();
         if (session.shared() != null) {
             name = name.substring(Math.min(name.length(), "blockdb-cli ".length()));
         }
         session.messages()
-                .error(Mistyped.reword(message) + "; see '" + (name.isEmpty() ? "help" : name + " --help") + "'");
+                .error(TypoSuggestions.reword(message) + "; see '" + (name.isEmpty() ? "help" : name + " --help")
+                        + "'");
         if (debug(command.getCommandSpec().root().commandLine())) {
             e.printStackTrace(session.messages().stream());
         }

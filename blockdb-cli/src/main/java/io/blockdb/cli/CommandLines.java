@@ -11,5 +11,5 @@ public interface CommandLines extends Closeable {
     String next() throws IOException;
 
     /** The origin of the line, for error messages. Empty if the user can see the line. */
-    String place();
+    String location();
 }

@@ -19,12 +19,12 @@ import io.blockdb.cli.entries.HistoryCommand;
 import io.blockdb.cli.entries.PutCommand;
 import io.blockdb.cli.entries.ScanCommand;
 import io.blockdb.cli.entries.WatchCommand;
-import io.blockdb.cli.frame.Attached;
+import io.blockdb.cli.frame.AttachedValueCheck;
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.EngineSettings;
 import io.blockdb.cli.frame.RootCommand;
 import io.blockdb.cli.frame.ServerSettings;
-import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.proofs.AuditCommand;
@@ -99,7 +99,7 @@ public final class CommandTree {
     }
 
     /** The tree that these arguments need. */
-    static CommandLine of(Session session, String... arguments) {
+    static CommandLine of(CliSession session, String... arguments) {
         Set<String> given = Set.copyOf(List.of(arguments));
         CommandLine line = tree(session, given);
         boolean whole = (line.getSubcommands().isEmpty() && !given.contains("--version") && !given.contains("-V"))
@@ -110,14 +110,14 @@ public final class CommandTree {
     }
 
     /** The tree of all commands. */
-    public static CommandLine whole(Session session) {
+    public static CommandLine whole(CliSession session) {
         return tree(session, null);
     }
 
-    private static CommandLine tree(Session session, @Nullable Set<String> given) {
+    private static CommandLine tree(CliSession session, @Nullable Set<String> given) {
         RootCommand root = new RootCommand(session);
         CommandLine line = new CommandLine(root);
-        if (given == null || ServerSettings.concern(session, given)) {
+        if (given == null || ServerSettings.appliesTo(session, given)) {
             line.getCommandSpec().addMixin("server", CommandSpec.forAnnotatedObject(root.serverSettings()));
         }
         for (List<String> group : GROUPS.values()) {
@@ -243,7 +243,7 @@ public final class CommandTree {
         UsageMessageSpec usage = spec.usageMessage();
         spec.addOption(OptionSpec.builder("-h", "--help")
                 .usageHelp(true)
-                .preprocessor(new Attached())
+                .preprocessor(new AttachedValueCheck())
                 .description("Show this help.")
                 .build());
         if (spec.userObject() instanceof BaseCommand command) {
@@ -253,7 +253,7 @@ public final class CommandTree {
         if (root) {
             spec.addOption(OptionSpec.builder("-V", "--version")
                     .versionHelp(true)
-                    .preprocessor(new Attached())
+                    .preprocessor(new AttachedValueCheck())
                     .description("Show the versions of this program and its JVM.")
                     .build());
             List<String> both = new ArrayList<>();
@@ -277,7 +277,7 @@ public final class CommandTree {
     }
 
     /** One line for each command, for interactive mode. */
-    public static String summary(Session session) {
+    public static String summary(CliSession session) {
         return groups(new Help(whole(session).getCommandSpec())).stripLeading()
                 + "\nhelp COMMAND explains a command; exit leaves.\n";
     }

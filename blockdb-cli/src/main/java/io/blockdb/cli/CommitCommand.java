@@ -2,7 +2,7 @@ package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
@@ -25,7 +25,7 @@ public final class CommitCommand extends BaseCommand {
         out().line(
                         height < 0
                                 ? "Transaction committed; it wrote nothing"
-                                : "Transaction committed in block " + Counts.format(height));
+                                : "Transaction committed in block " + CountFormat.format(height));
         return ExitCode.DONE;
     }
 }

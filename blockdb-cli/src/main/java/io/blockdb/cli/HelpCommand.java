@@ -1,7 +1,7 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Mistyped;
+import io.blockdb.cli.frame.TypoSuggestions;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class HelpCommand extends BaseCommand {
         for (String name : path) {
             CommandLine sub = command.getSubcommands().get(name);
             if (sub == null) {
-                throw new UsageException(Mistyped.message(command, List.of(name)));
+                throw new UsageException(TypoSuggestions.message(command, List.of(name)));
             }
             command = sub;
         }

@@ -1,8 +1,8 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -35,16 +35,16 @@ public final class InteractiveCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        Session session = session();
+        CliSession session = session();
         if (session.shared() != null) {
             throw new UsageException("this is interactive mode already");
         }
         boolean terminal = session.streams().inIsTerminal() && session.streams().outIsTerminal();
-        return SharedSource.share(root(), session, terminal, source -> converse(source, terminal));
+        return SharedDatabaseProvider.share(root(), session, terminal, source -> runLoop(source, terminal));
     }
 
-    private int converse(DatabaseSource source, boolean terminal) throws IOException {
-        Session session = session();
+    private int runLoop(DatabaseProvider source, boolean terminal) throws IOException {
+        CliSession session = session();
         out().line("BlockDB Interactive Mode");
         if (terminal) {
             out().line("help lists the commands, \\? the session's own, exit leaves.");
@@ -53,7 +53,7 @@ public final class InteractiveCommand extends BaseCommand {
         try (CommandLines lines = terminal
                 ? new TerminalLines(session, source)
                 : new PipedLines(session.streams().in())) {
-            int failed = new Conversation(session, lines).run(bail);
+            int failed = new StatementLoop(session, lines).run(bail);
             return bail ? failed : failed != ExitCode.DONE && !terminal ? ExitCode.NO : ExitCode.DONE;
         }
     }

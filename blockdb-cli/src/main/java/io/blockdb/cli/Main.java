@@ -1,8 +1,8 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.output.Failure;
-import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.output.ErrorOutput;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.db.Clocks;
 import java.io.BufferedInputStream;
@@ -25,12 +25,12 @@ public final class Main {
                 new FileOutputStream(FileDescriptor.err),
                 System.getProperty("blockdb.terminals", ""),
                 System.getenv());
-        Session session = new Session(streams, Clocks.calendar());
-        LineEnd lineEnd = new LineEnd(session.messages());
+        CliSession session = new CliSession(streams, Clocks.calendar());
+        NewlineHook lineEnd = new NewlineHook(session.messages());
         if (streams.errIsTerminal()) {
             Runtime.getRuntime().addShutdownHook(lineEnd);
         }
-        Thread.setDefaultUncaughtExceptionHandler(new LastWord(session.messages()));
+        Thread.setDefaultUncaughtExceptionHandler(new CrashHandler(session.messages()));
         int code = new Cli(session).runProcess(args);
         lineEnd.needed = false;
         System.exit(code);
@@ -40,11 +40,11 @@ public final class Main {
      * Ends the process when a thread has run out of memory, because nothing else would complete the work of that
      * thread.
      */
-    private record LastWord(Messages messages) implements Thread.UncaughtExceptionHandler {
+    private record CrashHandler(ErrorOutput messages) implements Thread.UncaughtExceptionHandler {
         @Override
         public void uncaughtException(Thread thread, Throwable thrown) {
-            if (Failure.outOfMemory(thrown) != null) {
-                Runtime.getRuntime().halt(Failure.of(thrown).report(messages));
+            if (ErrorReport.outOfMemory(thrown) != null) {
+                Runtime.getRuntime().halt(ErrorReport.of(thrown).report(messages));
             }
             thrown.printStackTrace(messages.stream());
         }
@@ -54,11 +54,11 @@ public final class Main {
      * Ends the current line after Ctrl-C, so that the shell's prompt does not follow a progress bar or half a row. A
      * shell does this itself if a signal ends the process, but not if the JVM catches the signal and exits.
      */
-    private static final class LineEnd extends Thread {
-        private final Messages messages;
+    private static final class NewlineHook extends Thread {
+        private final ErrorOutput messages;
         private volatile boolean needed = true;
 
-        LineEnd(Messages messages) {
+        NewlineHook(ErrorOutput messages) {
             this.messages = messages;
         }
 

@@ -1,6 +1,6 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Streams;
 import java.io.IOException;
 import java.io.InputStream;
@@ -49,7 +49,7 @@ public final class ManualPages {
                 OutputStream.nullOutputStream(),
                 "",
                 Map.of());
-        CommandLine tree = CommandTree.whole(new Session(none, InstantSource.system()));
+        CommandLine tree = CommandTree.whole(new CliSession(none, InstantSource.system()));
         write(directory, tree.getCommandSpec(), arguments[1]);
         for (int i = 2; i < arguments.length; i++) {
             Object program =

@@ -24,24 +24,24 @@ final class PipedLines implements CommandLines {
         }
         first = lines.number();
         String statement = lines.text();
-        while (goesOn(statement) && lines.next()) {
+        while (isContinued(statement) && lines.next()) {
             statement = statement.stripTrailing() + "\n" + lines.text();
         }
         return statement;
     }
 
-    private static boolean goesOn(String statement) {
+    private static boolean isContinued(String statement) {
         String text = statement.stripTrailing();
         try {
             ShellWords.split(text);
             return false;
-        } catch (ShellWords.Unfinished e) {
+        } catch (ShellWords.IncompleteStatementException e) {
             return e.place() == text.length() - 1 && text.endsWith("\\");
         }
     }
 
     @Override
-    public String place() {
+    public String location() {
         return "line " + first;
     }
 

@@ -1,9 +1,9 @@
 package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.NoDatabaseException;
@@ -38,10 +38,10 @@ final class SessionCommand {
             that begins with a space is not kept in the history.
             """;
 
-    private final Session session;
+    private final CliSession session;
     private boolean timing;
 
-    SessionCommand(Session session) {
+    SessionCommand(CliSession session) {
         this.session = session;
     }
 
@@ -115,7 +115,7 @@ final class SessionCommand {
      * it.
      */
     private void use(List<String> arguments) throws IOException {
-        DatabaseSource source = session.shared();
+        DatabaseProvider source = session.shared();
         if (arguments.size() > 1) {
             throw new UsageException("\\use takes one table; put quotes around a name with spaces");
         }

@@ -1,10 +1,10 @@
 package io.blockdb.cli;
 
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.database.TransactionSource;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.database.TransactionDatabaseProvider;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.service.Task;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
@@ -13,13 +13,13 @@ import java.util.List;
 final class SessionTransaction {
     private SessionTransaction() {}
 
-    static boolean isOpen(Session session) {
-        return session.shared() instanceof TransactionSource;
+    static boolean isOpen(CliSession session) {
+        return session.shared() instanceof TransactionDatabaseProvider;
     }
 
     /** @throws UsageException if the session has an open transaction, or if there is no session */
-    static void begin(Session session) throws IOException {
-        DatabaseSource source = session.shared();
+    static void begin(CliSession session) throws IOException {
+        DatabaseProvider source = session.shared();
         if (source == null) {
             throw new UsageException(
                     "begin, commit and rollback work in interactive mode; 'tx run FILE' runs a script as"
@@ -28,7 +28,7 @@ final class SessionTransaction {
         if (isOpen(session)) {
             throw new UsageException("a transaction is open already: commit or rollback ends it");
         }
-        session.share(TransactionSource.begin(source));
+        session.share(TransactionDatabaseProvider.begin(source));
     }
 
     /**
@@ -36,19 +36,19 @@ final class SessionTransaction {
      *
      * @throws UsageException if no transaction is open
      */
-    static long commit(Session session) throws IOException {
-        Written written = Task.await(end(session).transaction().commit(List.of(), Runnable::run));
+    static long commit(CliSession session) throws IOException {
+        WriteResult written = Task.await(end(session).transaction().commit(List.of(), Runnable::run));
         return written == null ? -1 : written.commit().height();
     }
 
     /** @throws UsageException if no transaction is open */
-    static void rollback(Session session) throws IOException {
+    static void rollback(CliSession session) throws IOException {
         end(session).transaction().rollback();
     }
 
     /** Leaves the transaction, whether or not its end succeeds. */
-    private static TransactionSource end(Session session) {
-        if (session.shared() instanceof TransactionSource open) {
+    private static TransactionDatabaseProvider end(CliSession session) {
+        if (session.shared() instanceof TransactionDatabaseProvider open) {
             session.share(open.outside());
             return open;
         }

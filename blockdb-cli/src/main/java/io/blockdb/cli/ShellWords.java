@@ -13,12 +13,12 @@ public final class ShellWords {
     public record Statement(String text, List<String> words, List<Integer> begins) {}
 
     /** A quote that was opened is not closed, or a backslash ends the line. */
-    public static final class Unfinished extends RuntimeException {
+    public static final class IncompleteStatementException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private final int place;
 
-        Unfinished(String what, int place) {
+        IncompleteStatementException(String what, int place) {
             super(what);
             this.place = place;
         }
@@ -44,7 +44,7 @@ public final class ShellWords {
     /**
      * The words of a statement.
      *
-     * @throws Unfinished if it ends within a quote
+     * @throws IncompleteStatementException if it ends within a quote
      */
     public static List<String> split(String text) {
         return parse(text).words();
@@ -53,7 +53,7 @@ public final class ShellWords {
     /**
      * The words of a statement and their places.
      *
-     * @throws Unfinished if it ends within a quote
+     * @throws IncompleteStatementException if it ends within a quote
      */
     public static Statement parse(String text) {
         return new ShellWords(text).run();
@@ -84,7 +84,7 @@ public final class ShellWords {
             }
         }
         if (quote != 0) {
-            throw new Unfinished("the quote " + quote + " is not closed", opened);
+            throw new IncompleteStatementException("the quote " + quote + " is not closed", opened);
         }
         end();
         return new Statement(text, words, begins);
@@ -93,7 +93,7 @@ public final class ShellWords {
     /** Takes the backslash at {@code at} and what it escapes; returns the index of the last character read. */
     private int escaped(int at) {
         if (at + 1 == text.length()) {
-            throw new Unfinished("a backslash ends the line", at);
+            throw new IncompleteStatementException("a backslash ends the line", at);
         }
         char next = text.charAt(at + 1);
         if (next == '\n') {

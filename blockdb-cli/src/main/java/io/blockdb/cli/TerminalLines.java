@@ -1,8 +1,8 @@
 package io.blockdb.cli;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.StateDirectory;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.text.Text;
@@ -34,11 +34,11 @@ final class TerminalLines implements CommandLines {
     private final Terminal terminal;
     private final boolean dumb;
     private final LineReader reader;
-    private final Session session;
+    private final CliSession session;
     private final String prompt;
     private final String promptInTransaction;
 
-    TerminalLines(Session session, DatabaseSource source) throws IOException {
+    TerminalLines(CliSession session, DatabaseProvider source) throws IOException {
         this.session = session;
         this.terminal = TerminalBuilder.builder().name("blockdb-cli").build();
         // While a line is typed, the reader handles the signal. At other times it cancels the running command.
@@ -97,7 +97,7 @@ final class TerminalLines implements CommandLines {
     }
 
     @Override
-    public String place() {
+    public String location() {
         return "";
     }
 
@@ -141,7 +141,7 @@ final class TerminalLines implements CommandLines {
             }
             try {
                 return new Words(line, cursor, ShellWords.split(line));
-            } catch (ShellWords.Unfinished e) {
+            } catch (ShellWords.IncompleteStatementException e) {
                 throw new EOFError(-1, cursor, e.getMessage());
             }
         }

@@ -1,9 +1,9 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.proofs.WantedOptions;
+import io.blockdb.cli.proofs.AnchoredCheckpointOptions;
 import io.blockdb.proof.Bundle;
 import io.blockdb.text.Text;
 import java.io.IOException;
@@ -35,11 +35,11 @@ final class TxReceiptCommand extends BaseCommand {
     private boolean cosigned;
 
     @Mixin
-    private WantedOptions endorsed;
+    private AnchoredCheckpointOptions endorsed;
 
     @Override
     public Integer call() throws IOException {
-        Bundle bundle = RemoteSource.required(root(), "tx receipt")
+        Bundle bundle = RemoteDatabaseProvider.required(root(), "tx receipt")
                 .ledger(null, cosigned)
                 .wanting(endorsed.wanted())
                 .bundle(id);

@@ -1,10 +1,10 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.io.UserPath;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,7 +31,7 @@ final class TxRunCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        Session session = session();
+        CliSession session = session();
         if (session.shared() != null) {
             throw new UsageException("tx run does not work in interactive mode: use begin and commit");
         }
@@ -43,10 +43,10 @@ final class TxRunCommand extends BaseCommand {
         }
     }
 
-    private int run(Session session, InputStream script) throws IOException {
-        return SharedSource.share(root(), session, false, source -> {
+    private int run(CliSession session, InputStream script) throws IOException {
+        return SharedDatabaseProvider.share(root(), session, false, source -> {
             SessionTransaction.begin(session);
-            int failed = new Conversation(session, new PipedLines(script)).run(true);
+            int failed = new StatementLoop(session, new PipedLines(script)).run(true);
             if (failed != ExitCode.DONE) {
                 messages().note("nothing was written");
                 return failed;
@@ -58,7 +58,7 @@ final class TxRunCommand extends BaseCommand {
             out().line(
                             height < 0
                                     ? "Transaction committed; it wrote nothing"
-                                    : "Transaction committed in block " + Counts.format(height));
+                                    : "Transaction committed in block " + CountFormat.format(height));
             return ExitCode.DONE;
         });
     }

@@ -1,9 +1,9 @@
 package io.blockdb.cli;
 
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.db.TableInfo;
@@ -25,10 +25,10 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 /** Completes the words of interactive mode: commands, options, what options take, tables and files. */
 final class WordCompleter implements Completer {
     private final CommandLine tree;
-    private final DatabaseSource source;
+    private final DatabaseProvider source;
     private final Completer files = new FileNameCompleter();
 
-    WordCompleter(Session session, DatabaseSource source) {
+    WordCompleter(CliSession session, DatabaseProvider source) {
         this.tree = CommandTree.whole(session);
         this.source = source;
     }

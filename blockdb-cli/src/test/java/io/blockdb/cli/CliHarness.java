@@ -2,7 +2,7 @@ package io.blockdb.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Streams;
 import java.io.ByteArrayInputStream;
@@ -96,7 +96,7 @@ final class CliHarness {
 
     int run(OutputStream out, OutputStream err, String... arguments) {
         Streams streams = new Streams(new ByteArrayInputStream(input), out, err, terminals, environment);
-        return new Cli(new Session(streams, InstantSource.system())).run(arguments);
+        return new Cli(new CliSession(streams, InstantSource.system())).run(arguments);
     }
 
     /** Every file below the directory with its hash, to see whether a byte changed. */

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.cli.doctor.Latencies;
+import io.blockdb.cli.doctor.LatencyHistogram;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
@@ -134,15 +134,15 @@ final class DoctorTest {
 
     @Test
     void latenciesAreKeptWithinAnEighth() {
-        Latencies latencies = new Latencies();
+        LatencyHistogram latencies = new LatencyHistogram();
         for (long i = 1; i <= 100_000; i++) {
             latencies.add(i * 10);
         }
         assertEquals(100_000, latencies.count());
         assertEquals(1.0, latencies.quantile(0.5) / 500_000.0, 0.125);
         assertEquals(1.0, latencies.quantile(0.99) / 990_000.0, 0.125);
-        assertEquals(0, new Latencies().quantile(0.5));
-        Latencies both = new Latencies();
+        assertEquals(0, new LatencyHistogram().quantile(0.5));
+        LatencyHistogram both = new LatencyHistogram();
         both.add(3);
         both.add(latencies);
         assertEquals(100_001, both.count());

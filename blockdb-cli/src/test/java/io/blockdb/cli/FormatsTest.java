@@ -3,7 +3,7 @@ package io.blockdb.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Streams;
@@ -164,7 +164,7 @@ final class FormatsTest {
                 err,
                 "2",
                 Map.of("TERM", "xterm", "COLUMNS", "40"));
-        try (ProgressBar bar = new ProgressBar(new Session(streams, InstantSource.system()), "Importing")) {
+        try (ProgressBar bar = new ProgressBar(new CliSession(streams, InstantSource.system()), "Importing")) {
             while (err.size() == 0) { // the bar appears after a short time
                 bar.show(1, 2, "123,456 lines, 100,000/s");
             }

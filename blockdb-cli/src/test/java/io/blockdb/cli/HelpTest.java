@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Streams;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,8 +76,8 @@ final class HelpTest {
         return all.toArray(new String[0]);
     }
 
-    private static Session session() {
-        return new Session(
+    private static CliSession session() {
+        return new CliSession(
                 new Streams(
                         java.io.InputStream.nullInputStream(),
                         java.io.OutputStream.nullOutputStream(),

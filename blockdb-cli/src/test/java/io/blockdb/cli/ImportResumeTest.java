@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.cli.data.ImportJournal;
-import io.blockdb.cli.data.ImportJournal.Place;
+import io.blockdb.cli.data.ImportJournal.ResumePoint;
 import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
@@ -118,10 +118,11 @@ final class ImportResumeTest {
         Environment system = Environment.system();
         Environment early = new Environment(system.fileSystem(), () -> daysAgo, system.randomness());
         Path directory = temp.resolve("early");
-        Place end = new Place(0, 1L << 40, 1L << 30, 5, 4, 1);
+        ResumePoint end = new ResumePoint(0, 1L << 40, 1L << 30, 5, 4, 1);
         try (BlockDb db = BlockDb.open(directory, Options.defaults().withEnvironment(early))) {
             assertNull(journal.last(new EmbeddedDatabase(db)));
-            for (Place place : List.of(new Place(0, 0xfff, 9, 0, 0, 1), end, new Place(0, 0x1000, 10, 0, 0, 1))) {
+            for (ResumePoint place :
+                    List.of(new ResumePoint(0, 0xfff, 9, 0, 0, 1), end, new ResumePoint(0, 0x1000, 10, 0, 0, 1))) {
                 byte[] key = place.toString().getBytes(StandardCharsets.UTF_8);
                 db.write(new WriteBatch().put(key, key).requestId(journal.requestId(place)));
             }

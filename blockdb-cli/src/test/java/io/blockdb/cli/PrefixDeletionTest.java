@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.database.Figures;
-import io.blockdb.cli.database.OneShotSource;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.database.DatabaseStatistics;
+import io.blockdb.cli.database.OneShotDatabaseProvider;
 import io.blockdb.cli.entries.PrefixDeletion;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Streams;
 import io.blockdb.db.Options;
@@ -85,8 +85,9 @@ final class PrefixDeletionTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Streams streams =
                 new Streams(new ByteArrayInputStream(new byte[0]), out, new ByteArrayOutputStream(), "", Map.of());
-        Session session = new Session(streams, InstantSource.system());
-        DatabaseSource source = new Meddled(new OneShotSource(cli.directory(), Options.defaults(), session.messages()));
+        CliSession session = new CliSession(streams, InstantSource.system());
+        DatabaseProvider source =
+                new Meddled(new OneShotDatabaseProvider(cli.directory(), Options.defaults(), session.messages()));
         new PrefixDeletion(session, TABLE, bytes("k")).run(source, true, OutputFormat.TABLE);
         session.out().flush();
         assertEquals("Successfully deleted 2,498 keys\n", out.toString(StandardCharsets.UTF_8));
@@ -100,7 +101,7 @@ final class PrefixDeletionTest {
     }
 
     /** Lets another writer delete two keys and add one just before this program writes. */
-    private record Meddled(DatabaseSource source) implements DatabaseSource {
+    private record Meddled(DatabaseProvider source) implements DatabaseProvider {
         @Override
         public Path directory() {
             return Path.of("");
@@ -131,7 +132,7 @@ final class PrefixDeletionTest {
         }
 
         @Override
-        public Figures stats() throws IOException {
+        public DatabaseStatistics stats() throws IOException {
             return source.stats();
         }
 

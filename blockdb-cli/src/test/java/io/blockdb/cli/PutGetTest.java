@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.text.Limits;
+import io.blockdb.text.WriteLimits;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -149,10 +149,10 @@ final class PutGetTest {
 
     @Test
     void theLargestValueAndKeyFit() {
-        byte[] largest = new byte[Limits.VALUE_BYTES];
+        byte[] largest = new byte[WriteLimits.VALUE_BYTES];
         cli.input(largest).run("put", "large", "-").done();
         assertArrayEquals(largest, cli.run("get", "large", "--raw").outBytes());
-        String key = "k".repeat(Limits.KEY_BYTES);
+        String key = "k".repeat(WriteLimits.KEY_BYTES);
         cli.run("put", key, "v").done();
         assertEquals("v\n", cli.run("get", key).done());
         cli.run("put", "empty", "").done();

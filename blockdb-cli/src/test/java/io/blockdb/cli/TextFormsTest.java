@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.cli.output.TerminalWidth;
 import io.blockdb.rows.LineInput;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import io.blockdb.text.TimeToLive;
@@ -57,10 +57,10 @@ final class TextFormsTest {
 
     @Test
     void countsHaveCommasAndPlurals() {
-        assertEquals("1,234,567", Counts.format(1_234_567));
-        assertEquals("1 entry", Counts.format(1, "entry"));
-        assertEquals("0 entries", Counts.format(0, "entry"));
-        assertEquals("2,000 blocks", Counts.format(2000, "block"));
+        assertEquals("1,234,567", CountFormat.format(1_234_567));
+        assertEquals("1 entry", CountFormat.format(1, "entry"));
+        assertEquals("0 entries", CountFormat.format(0, "entry"));
+        assertEquals("2,000 blocks", CountFormat.format(2000, "block"));
     }
 
     @Test
@@ -75,16 +75,16 @@ final class TextFormsTest {
         assertEquals(List.of("put", "a b", "xy"), ShellWords.split("put \\\n 'a b' \"x\\\ny\""));
         assertEquals(List.of("a\nb"), ShellWords.split("'a\nb'"));
         assertEquals(List.of(2, 6, 13), ShellWords.parse("  put 'a b'\t c").begins());
-        assertThrows(ShellWords.Unfinished.class, () -> ShellWords.split("put 'a"));
-        assertThrows(ShellWords.Unfinished.class, () -> ShellWords.split("put \"a"));
-        assertThrows(ShellWords.Unfinished.class, () -> ShellWords.split("put a\\"));
+        assertThrows(ShellWords.IncompleteStatementException.class, () -> ShellWords.split("put 'a"));
+        assertThrows(ShellWords.IncompleteStatementException.class, () -> ShellWords.split("put \"a"));
+        assertThrows(ShellWords.IncompleteStatementException.class, () -> ShellWords.split("put a\\"));
     }
 
     @Test
     void caretMarksTheError() {
-        assertEquals("1: get k\n       ^", Caret.under("1: ", "get k", 4));
-        assertEquals("c 漢 x\n     ^", Caret.under("", "a\nc 漢 x\n", 6));
-        assertEquals("get\n   ^", Caret.under("", "get", 3));
+        assertEquals("1: get k\n       ^", ErrorCaret.under("1: ", "get k", 4));
+        assertEquals("c 漢 x\n     ^", ErrorCaret.under("", "a\nc 漢 x\n", 6));
+        assertEquals("get\n   ^", ErrorCaret.under("", "get", 3));
     }
 
     @Test
@@ -138,8 +138,9 @@ final class TextFormsTest {
         byte[] line = "java\0-jar\0x.jar\0put\0größe\0✓\0".getBytes(StandardCharsets.UTF_8);
         assertArrayEquals(
                 new String[] {"put", "größe", "✓"},
-                Arguments.restore(new String[] {"put", "gr\ufffd\ufffd\ufffd\ufffde", "\ufffd\ufffd\ufffd"}, line));
+                ProcessArguments.restore(
+                        new String[] {"put", "gr\ufffd\ufffd\ufffd\ufffde", "\ufffd\ufffd\ufffd"}, line));
         byte[] bad = {'p', 'u', 't', 0, (byte) 0xff, 0};
-        assertNull(Arguments.restore(new String[] {"put", "\ufffd"}, bad));
+        assertNull(ProcessArguments.restore(new String[] {"put", "\ufffd"}, bad));
     }
 }

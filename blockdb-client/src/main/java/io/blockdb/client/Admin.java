@@ -7,10 +7,10 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.EntryCalls;
-import io.blockdb.client.wire.Fields;
 import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.Hold;
@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Admin {
-    private final Sender sender;
-    private final ServedProofs proofs;
+    private final OperationRunner runner;
+    private final ProofFetcher proofs;
     private final @Nullable LedgerId ledger;
 
     /**
@@ -57,8 +57,8 @@ public final class Admin {
     }
 
     /** @param ledger the ledger that the client's keys belong to, or null */
-    Admin(Sender sender, ServedProofs proofs, @Nullable LedgerId ledger) {
-        this.sender = sender;
+    Admin(OperationRunner runner, ProofFetcher proofs, @Nullable LedgerId ledger) {
+        this.runner = runner;
         this.proofs = proofs;
         this.ledger = ledger;
     }
@@ -67,37 +67,37 @@ public final class Admin {
 
     /** All principals, including removed ones. */
     public List<Principal> principals() {
-        return sender.call(AccountCalls.principals());
+        return runner.call(AccountCalls.principals());
     }
 
     /** Adds a principal without rights. The other methods take its {@link Principal#id}. */
     public Principal addPrincipal(String name) {
-        return sender.call(AccountCalls.add(name, null));
+        return runner.call(AccountCalls.add(name, null));
     }
 
     /** Grants a role, and returns the changed principal. */
     public Principal grant(String principal, Grant grant) {
-        return sender.call(AccountCalls.grant(principal, grant));
+        return runner.call(AccountCalls.grant(principal, grant));
     }
 
     /** Revokes a role, and returns the changed principal. */
     public Principal revoke(String principal, Grant grant) {
-        return sender.call(AccountCalls.revoke(principal, grant));
+        return runner.call(AccountCalls.revoke(principal, grant));
     }
 
     /** Removes a principal, and erases its credentials. */
     public void removePrincipal(String principal) {
-        Fields unused = sender.call(AccountCalls.remove(principal));
+        ResponseFields unused = runner.call(AccountCalls.remove(principal));
     }
 
     /** Sets the password of a principal. The array is not kept. */
     public void setPassword(String principal, char[] password) {
-        Fields unused = sender.call(AccountCalls.setPassword(principal, password));
+        ResponseFields unused = runner.call(AccountCalls.setPassword(principal, password));
     }
 
     /** The tokens of all principals, including revoked ones. */
     public List<ApiToken> tokens() {
-        return sender.call(AccountCalls.tokens());
+        return runner.call(AccountCalls.tokens());
     }
 
     /**
@@ -110,12 +110,12 @@ public final class Admin {
             throw new IllegalArgumentException(
                     "a token's lifetime is zero or a whole number of seconds, not " + lifetime);
         }
-        return sender.call(AccountCalls.createToken(principal, label, lifetime.toSeconds(), IssuedToken::new));
+        return runner.call(AccountCalls.createToken(principal, label, lifetime.toSeconds(), IssuedToken::new));
     }
 
     /** Revokes the token with an {@link ApiToken#id}. */
     public void revokeToken(String id) {
-        Fields unused = sender.call(AccountCalls.revokeToken(id));
+        ResponseFields unused = runner.call(AccountCalls.revokeToken(id));
     }
 
     // ---- Data
@@ -123,7 +123,7 @@ public final class Admin {
     /** The approximate size of each table whose size the caller may know. */
     public Map<String, TableSize> tableSizes() {
         Map<String, TableSize> sizes = new TreeMap<>();
-        for (Moment.Table table : sender.call(EntryCalls.tables(null, true)).tables()) {
+        for (Moment.Table table : runner.call(EntryCalls.tables(null, true)).tables()) {
             if (table.size() != null) {
                 sizes.put(table.info().name().toString(), table.size());
             }
@@ -137,10 +137,10 @@ public final class Admin {
      * @param wait how long the server waits for the members of its cluster
      */
     public Map<String, Object> erase(Key key, long sequence, String reason, Duration wait) {
-        return sender.call(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, wait)
+        return runner.call(AdminCalls.erase(key.tableName(), key.bytes(), sequence, reason, wait)
                 .in(ledger)
-                .within(wait.plus(sender.transport().timeout()))
-                .map(Fields::asMap));
+                .within(wait.plus(runner.transport().timeout()))
+                .map(ResponseFields::asMap));
     }
 
     /** The erasures of all ledgers, or only those whose bytes are not gone yet. */
@@ -155,12 +155,12 @@ public final class Admin {
      * @param longest how long it may take
      */
     public BackupReport backup(String name, Duration longest) {
-        return sender.call(AdminCalls.backup(name).within(longest));
+        return runner.call(AdminCalls.backup(name).within(longest));
     }
 
     /** Like {@link BlockDbClient#verify}, for a part of the ledger, or against the checkpoints of the scope. */
     public VerifyResult verify(VerifyScope scope, Duration longest) {
-        return sender.call(AdminCalls.verify(scope, null).within(longest).map(Answers::verified));
+        return runner.call(AdminCalls.verify(scope, null).within(longest).map(ResultConverter::verified));
     }
 
     // ---- Retention and legal holds
@@ -168,7 +168,7 @@ public final class Admin {
     /** The retention rule of each table that has one, and that the caller may use. */
     public Map<String, RetentionRule> retentionRules() {
         Map<String, RetentionRule> rules = new TreeMap<>();
-        for (Moment.Table table : sender.call(EntryCalls.tables(null, false)).tables()) {
+        for (Moment.Table table : runner.call(EntryCalls.tables(null, false)).tables()) {
             if (!table.retention().equals(RetentionRule.NONE)) {
                 rules.put(table.info().name().toString(), table.retention());
             }
@@ -194,7 +194,7 @@ public final class Admin {
     }
 
     private RetentionRule retain(Operation.SetRetention change) {
-        return sender.call(AdminCalls.defineTable(List.of(change)).in(ledger).map(EntryCalls::retention));
+        return runner.call(AdminCalls.defineTable(List.of(change)).in(ledger).map(EntryCalls::retention));
     }
 
     /**
@@ -217,13 +217,13 @@ public final class Admin {
         return entry(AdminCalls.releaseHold(new Operation.ReleaseHold(name, reason)));
     }
 
-    private long entry(Call<Fields> call) {
-        return sender.call(call.in(ledger).map(AdminCalls::commit)).sequence();
+    private long entry(ApiCall<ResponseFields> call) {
+        return runner.call(call.in(ledger).map(AdminCalls::commit)).sequence();
     }
 
     /** The holds that stand, sorted by name. Auditors may ask too. */
     public List<Hold> holds() {
-        return sender.call(AdminCalls.holds(null));
+        return runner.call(AdminCalls.holds(null));
     }
 
     // ---- Signing keys
@@ -240,7 +240,7 @@ public final class Admin {
      * @param lost whether no key can sign any more, so that nothing proves the new one
      */
     public KeyRotation rotateKey(LedgerId of, boolean lost) {
-        return sender.call(new ProofCalls(of, false).rotateKey(lost));
+        return runner.call(new ProofCalls(of, false).rotateKey(lost));
     }
 
     // ---- The server and its cluster
@@ -266,7 +266,7 @@ public final class Admin {
     }
 
     private Map<String, Object> report(String path) {
-        return sender.call(AdminCalls.report(path).map(Fields::asMap));
+        return runner.call(AdminCalls.report(path).map(ResponseFields::asMap));
     }
 
     /**
@@ -277,8 +277,8 @@ public final class Admin {
      * @param longest how long it may take to copy the ledger
      */
     public void addMember(String node, String address, @Nullable String raftAddress, Duration longest) {
-        Fields unused =
-                sender.call(AdminCalls.addMember(node, address, raftAddress).within(longest));
+        ResponseFields unused =
+                runner.call(AdminCalls.addMember(node, address, raftAddress).within(longest));
     }
 
     /**
@@ -288,6 +288,6 @@ public final class Admin {
      * @throws RefusedException also while shards of the member still move. {@link #clusterStatus} shows them
      */
     public void removeMember(String node, Duration longest) {
-        Fields unused = sender.call(AdminCalls.removeMember(node).within(longest));
+        ResponseFields unused = runner.call(AdminCalls.removeMember(node).within(longest));
     }
 }

@@ -3,12 +3,12 @@ package io.blockdb.client;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.CancellableOperation;
 import io.blockdb.client.wire.EntryCalls;
-import io.blockdb.client.wire.Errand;
-import io.blockdb.client.wire.Fields;
-import io.blockdb.client.wire.Problem;
 import io.blockdb.client.wire.ProofCalls;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TablePolicy;
@@ -18,7 +18,7 @@ import io.blockdb.proof.Demands;
 import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.ProvedEntry;
-import io.blockdb.service.Detail;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
 import java.time.Instant;
@@ -52,20 +52,20 @@ import org.jspecify.annotations.Nullable;
  * calls.
  */
 public final class BlockDbClient implements AutoCloseable {
-    private final Sender sender;
+    private final OperationRunner runner;
     private final Admin admin;
-    private final Writes writes;
-    private final ServedProofs proofs;
+    private final ClientWrites writes;
+    private final ProofFetcher proofs;
     private final @Nullable TrustedDatabase trusted;
     private final Set<Watch> watches = ConcurrentHashMap.newKeySet();
 
-    BlockDbClient(Sender sender, @Nullable Keyring keys, CheckpointStore store) {
+    BlockDbClient(OperationRunner runner, @Nullable Keyring keys, CheckpointStore store) {
         LedgerId ledger = keys == null ? null : keys.ledgers().get(0);
-        this.sender = sender;
-        this.proofs = new ServedProofs(sender, false);
+        this.runner = runner;
+        this.proofs = new ProofFetcher(runner, false);
         this.trusted = keys == null ? null : new TrustedDatabase(keys, store, proofs);
-        this.writes = new Writes(sender, ledger, trusted);
-        this.admin = new Admin(sender, proofs, ledger);
+        this.writes = new ClientWrites(runner, ledger, trusted);
+        this.admin = new Admin(runner, proofs, ledger);
     }
 
     /**
@@ -89,7 +89,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been written
      */
     public Commit put(Key key, byte[] value) {
-        return sender.await(writes.of(new Batch().put(key, value), false));
+        return runner.await(writes.of(new Batch().put(key, value), false));
     }
 
     /** Like {@link #put(Key, byte[])}; the value is the text in UTF-8. */
@@ -99,7 +99,7 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** Like {@link #put(Key, byte[])}, without waiting. */
     public CompletableFuture<Commit> putAsync(Key key, byte[] value) {
-        return sender.start(writes.of(new Batch().put(key, value), false));
+        return runner.start(writes.of(new Batch().put(key, value), false));
     }
 
     /**
@@ -109,12 +109,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if it may have been deleted
      */
     public Commit delete(Key key) {
-        return sender.await(writes.of(new Batch().delete(key), false));
+        return runner.await(writes.of(new Batch().delete(key), false));
     }
 
     /** Like {@link #delete}, without waiting. */
     public CompletableFuture<Commit> deleteAsync(Key key) {
-        return sender.start(writes.of(new Batch().delete(key), false));
+        return runner.start(writes.of(new Batch().delete(key), false));
     }
 
     /**
@@ -125,12 +125,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws OutcomeUnknownException if the whole batch may have been written
      */
     public Commit write(Batch batch) {
-        return sender.await(writes.of(batch, true));
+        return runner.await(writes.of(batch, true));
     }
 
     /** Like {@link #write}, without waiting. */
     public CompletableFuture<Commit> writeAsync(Batch batch) {
-        return sender.start(writes.of(batch, true));
+        return runner.start(writes.of(batch, true));
     }
 
     /**
@@ -149,12 +149,12 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** Begins a transaction. The caller commits or closes it. */
     public Transaction begin() {
-        return new Transaction(sender, false, writes::checked);
+        return new Transaction(runner, false, writes::checked);
     }
 
     /** Begins a transaction that only reads. It may read any amount, and meets no conflict. */
     public Transaction beginReadOnly() {
-        return new Transaction(sender, true, writes::checked);
+        return new Transaction(runner, true, writes::checked);
     }
 
     /**
@@ -162,14 +162,14 @@ public final class BlockDbClient implements AutoCloseable {
      * work runs again, for as long as {@link BlockDbClientBuilder#retryFor} allows. If it throws, nothing is written.
      */
     public <T extends @Nullable Object> T transact(Function<Transaction, T> work) {
-        return Transaction.repeat(sender, this::begin, work);
+        return Transaction.repeat(runner, this::begin, work);
     }
 
     // ---- Tables
 
     /** All tables. */
     public List<Table> tables() {
-        return sender.call(EntryCalls.tables(null, false)).tables().stream()
+        return runner.call(EntryCalls.tables(null, false)).tables().stream()
                 .map(table -> writes.learned(table.info()))
                 .toList();
     }
@@ -202,37 +202,39 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if the value was erased ({@link RefusedException#erasureSequence}), or for another reason
      */
     public Optional<Revision> get(Key key) {
-        return sender.await(getting(key, null));
+        return runner.await(getting(key, null));
     }
 
     /** Like {@link #get(Key)}, without waiting. */
     public CompletableFuture<Optional<Revision>> getAsync(Key key) {
-        return sender.start(getting(key, null));
+        return runner.start(getting(key, null));
     }
 
     /**
      * Like {@link #get(Key)}, for the state after the block of the given height. Also empty if there is no such block.
      */
     public Optional<Revision> getAt(Key key, long height) {
-        return sender.await(getting(key, height));
+        return runner.await(getting(key, height));
     }
 
     /** Like {@link #get(Key)}, for the state of all shards at the {@link Page#cut} of an earlier answer. */
     public Optional<Revision> getAt(Key key, String cut) {
-        return sender.await(getting(key, cut));
+        return runner.await(getting(key, cut));
     }
 
     /** Like {@link #get(Key)}, for the state of a past time. Also empty if the ledger does not reach that time. */
     public Optional<Revision> getAt(Key key, Instant time) {
-        return sender.await(getting(key, time));
+        return runner.await(getting(key, time));
     }
 
-    private Function<Errand, CompletableFuture<Optional<Revision>>> getting(Key key, @Nullable Object at) {
-        Call<Optional<Map.Entry<LedgerId, Revision>>> call = EntryCalls.get(
-                        key.tableName(), key.bytes(), at, Detail.AUTHOR)
-                .map(entry -> Map.entry(LedgerId.parse(entry.ledger()), Answers.revision(entry)))
+    private Function<CancellableOperation, CompletableFuture<Optional<Revision>>> getting(
+            Key key, @Nullable Object at) {
+        ApiCall<Optional<Map.Entry<LedgerId, Revision>>> call = EntryCalls.get(
+                        key.tableName(), key.bytes(), at, EntryDetail.AUTHOR)
+                .map(entry -> Map.entry(LedgerId.parse(entry.ledger()), ResultConverter.revision(entry)))
                 .orEmpty(ErrorCode.NOT_FOUND);
-        return errand -> errand.send(call)
+        return operation -> operation
+                .send(call)
                 .thenCompose(found -> found.isEmpty() || trusted == null
                         ? CompletableFuture.completedFuture(found)
                         : trusted.checkRelated(found.get().getKey()).thenApply(related -> found))
@@ -244,7 +246,7 @@ public final class BlockDbClient implements AutoCloseable {
      * throw {@link BlockDbClientException}s too.
      */
     public Iterable<Row> scan(Scan scan) {
-        return () -> new Listing<>(cursor -> scanPage(scan, cursor));
+        return () -> new PagingIterator<>(cursor -> scanPage(scan, cursor));
     }
 
     /**
@@ -253,19 +255,19 @@ public final class BlockDbClient implements AutoCloseable {
      * @param cursor of the previous page; null for the first
      */
     public Page<Row> scanPage(Scan scan, @Nullable String cursor) {
-        return sender.call(scan.page(Detail.VALUE, cursor).map(Answers::rows));
+        return runner.call(scan.page(EntryDetail.VALUE, cursor).map(ResultConverter::rows));
     }
 
     /** Like {@link #scanPage}, without waiting. */
     public CompletableFuture<Page<Row>> scanPageAsync(Scan scan, @Nullable String cursor) {
-        return sender.start(
-                errand -> errand.send(scan.page(Detail.VALUE, cursor).map(Answers::rows)));
+        return runner.start(
+                operation -> operation.send(scan.page(EntryDetail.VALUE, cursor).map(ResultConverter::rows)));
     }
 
     /** Like {@link #scan}, but without the values, which the server does not read. */
     public Iterable<Key> keys(Scan scan) {
-        return () -> new Listing<>(
-                cursor -> sender.call(scan.page(Detail.KEY, cursor).map(Answers::keys)));
+        return () -> new PagingIterator<>(
+                cursor -> runner.call(scan.page(EntryDetail.KEY, cursor).map(ResultConverter::keys)));
     }
 
     /**
@@ -273,8 +275,8 @@ public final class BlockDbClient implements AutoCloseable {
      * requests.
      */
     public long count(Scan scan) {
-        Iterable<Long> parts = () -> new Listing<>(cursor ->
-                sender.call(scan.count(cursor).map(part -> new Page<>(List.of(part.count()), part.cursor()))));
+        Iterable<Long> parts = () -> new PagingIterator<>(cursor ->
+                runner.call(scan.count(cursor).map(part -> new Page<>(List.of(part.count()), part.cursor()))));
         return StreamSupport.stream(parts.spliterator(), false).reduce(0L, Long::sum);
     }
 
@@ -283,9 +285,10 @@ public final class BlockDbClient implements AutoCloseable {
      * written. Pages are fetched as in {@link #scan}.
      */
     public Iterable<Revision> history(Key key) {
-        return () -> new Listing<>(cursor -> sender.call(EntryCalls.history(key.tableName(), key.bytes(), cursor, null)
-                        .map(page -> Answers.page(page, Answers::revision))
-                        .orEmpty(ErrorCode.NOT_FOUND))
+        return () -> new PagingIterator<>(cursor -> runner.call(
+                        EntryCalls.history(key.tableName(), key.bytes(), cursor, null)
+                                .map(page -> ResultConverter.page(page, ResultConverter::revision))
+                                .orEmpty(ErrorCode.NOT_FOUND))
                 .orElse(new Page<>(List.of(), null)));
     }
 
@@ -296,7 +299,7 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if the server refuses
      */
     public Watch watch(WatchRequest request) {
-        Watch watch = new Watch(sender, request, watches::remove);
+        Watch watch = new Watch(runner, request, watches::remove);
         watches.add(watch);
         try {
             watch.connected();
@@ -318,7 +321,7 @@ public final class BlockDbClient implements AutoCloseable {
 
     /** The server's {@code /stats}: strings, numbers, booleans, lists, and maps of them. */
     public Map<String, Object> stats() {
-        return sender.call(AdminCalls.stats().map(Fields::asMap));
+        return runner.call(AdminCalls.stats().map(ResponseFields::asMap));
     }
 
     /**
@@ -329,15 +332,15 @@ public final class BlockDbClient implements AutoCloseable {
      */
     public VerifyResult verify(Duration longest) {
         Checkpoint remembered = trusted == null ? null : trusted.remembered();
-        return sender.call(
-                AdminCalls.verify(VerifyScope.ALL, remembered).within(longest).map(Answers::verified));
+        return runner.call(
+                AdminCalls.verify(VerifyScope.ALL, remembered).within(longest).map(ResultConverter::verified));
     }
 
     // ---- Finding by content
 
     /** The entries that a search finds, as of one moment. Pages are fetched as in {@link #scan}. */
     public Iterable<Row> find(Find find) {
-        return () -> new Listing<>(cursor -> findPage(find, cursor).page());
+        return () -> new PagingIterator<>(cursor -> findPage(find, cursor).page());
     }
 
     /**
@@ -347,28 +350,30 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if the search cannot be parsed, or needs more than {@link Find#scanLimit} entries
      */
     public Found findPage(Find find, @Nullable String cursor) {
-        return sender.call(find.page(Detail.VALUE, cursor).map(Found::of));
+        return runner.call(find.page(EntryDetail.VALUE, cursor).map(Found::of));
     }
 
     /** The groups of a search with {@link Find#groupBy} or {@link Find#sum}. {@link #findPage} also has the gaps. */
     public Iterable<Hits.Group> groups(Find find) {
-        return () -> new Listing<>(cursor -> findPage(find, cursor).pageOfGroups());
+        return () -> new PagingIterator<>(cursor -> findPage(find, cursor).pageOfGroups());
     }
 
     /** Like {@link #find}, but without the values. */
     public Iterable<Key> keys(Find find) {
-        return () -> new Listing<>(
-                cursor -> sender.call(find.page(Detail.KEY, cursor).map(Answers::keys)));
+        return () -> new PagingIterator<>(
+                cursor -> runner.call(find.page(EntryDetail.KEY, cursor).map(ResultConverter::keys)));
     }
 
     /** The number of entries that a search finds. The server counts them. */
     public long count(Find find) {
-        return sender.call(find.count()).count();
+        return runner.call(find.count()).count();
     }
 
     /** The indexes of the tables that the caller may read. */
     public List<Index> indexes() {
-        return sender.call(AdminCalls.indexes()).stream().map(Answers::index).toList();
+        return runner.call(AdminCalls.indexes()).stream()
+                .map(ResultConverter::index)
+                .toList();
     }
 
     /**
@@ -460,7 +465,7 @@ public final class BlockDbClient implements AutoCloseable {
     public ProvedReceipt receipt(LedgerId ledger, long sequence) {
         return trusted()
                 .receipt(ledger, sequence)
-                .orElseThrow(() -> new RefusedException(Problem.of(404, "NotFound", "no entry " + sequence)));
+                .orElseThrow(() -> new RefusedException(ApiProblem.of(404, "NotFound", "no entry " + sequence)));
     }
 
     /**
@@ -548,12 +553,12 @@ public final class BlockDbClient implements AutoCloseable {
      * @throws RefusedException if {@code from} is larger than {@code to}, or the ledger has fewer blocks
      */
     public GrowthProof consistency(long from, long to) {
-        return sender.call(ProofCalls.USUAL.consistency(from, to));
+        return runner.call(ProofCalls.USUAL.consistency(from, to));
     }
 
     /** Like {@link #consistency(long, long)}, for the ledger of any shard. */
     public GrowthProof consistency(LedgerId ledger, long from, long to) {
-        return sender.call(proofs.of(ledger).consistency(from, to));
+        return runner.call(proofs.of(ledger).consistency(from, to));
     }
 
     /**
@@ -579,6 +584,6 @@ public final class BlockDbClient implements AutoCloseable {
     @Override
     public void close() {
         List.copyOf(watches).forEach(Watch::close);
-        sender.close();
+        runner.close();
     }
 }

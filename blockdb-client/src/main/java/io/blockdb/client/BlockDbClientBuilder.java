@@ -31,7 +31,7 @@ public final class BlockDbClientBuilder {
     private int answerLengthMax = ANSWER_LENGTH_MAX;
     private @Nullable Keyring keys;
     private CheckpointStore store = CheckpointStore.inMemory();
-    private Timing timing = Timing.SYSTEM;
+    private ClientClock timing = ClientClock.SYSTEM;
 
     BlockDbClientBuilder(List<String> urls) {
         if (urls.isEmpty()) {
@@ -156,7 +156,7 @@ public final class BlockDbClientBuilder {
     }
 
     /** Replaces the clock and the random numbers, for tests. */
-    BlockDbClientBuilder timing(Timing other) {
+    BlockDbClientBuilder timing(ClientClock other) {
         this.timing = other;
         return this;
     }
@@ -173,9 +173,9 @@ public final class BlockDbClientBuilder {
             http.sslContext(tls);
         }
         HttpTransport transport = new HttpTransport(http.build(), tokens, timeout, patience, answerLengthMax, timing);
-        Sockets sockets = Sockets.canReach(urls)
-                ? new Sockets(transport.http().sslContext(), connectTimeout, answerLengthMax)
+        SocketPool socketPool = SocketPool.canReach(urls)
+                ? new SocketPool(transport.http().sslContext(), connectTimeout, answerLengthMax)
                 : null;
-        return new BlockDbClient(new Sender(urls, transport, sockets), keys, store);
+        return new BlockDbClient(new OperationRunner(urls, transport, socketPool), keys, store);
     }
 }

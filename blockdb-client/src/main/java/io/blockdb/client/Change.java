@@ -46,12 +46,12 @@ public record Change(
 
     static Change of(ServerEvent event) {
         try {
-            EntryCalls.Watched watched = EntryCalls.watched(event);
+            EntryCalls.WatchedEntry watched = EntryCalls.watched(event);
             Entry entry = watched.entry();
             return new Change(
                     event.id(),
-                    Answers.key(entry),
-                    Answers.isDeletion(entry),
+                    ResultConverter.key(entry),
+                    ResultConverter.isDeletion(entry),
                     entry.revision().value(),
                     entry.revision().sequence(),
                     watched.height(),

@@ -1,9 +1,9 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
-import io.blockdb.client.wire.Call;
-import io.blockdb.client.wire.Selection;
-import io.blockdb.service.Detail;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.PagedQuery;
+import io.blockdb.service.EntryDetail;
 import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;
@@ -111,15 +111,15 @@ public final class Find {
         return new Find(table, changed);
     }
 
-    Call<Selection.Page> page(Detail detail, @Nullable String cursor) {
+    ApiCall<PagedQuery.Page> page(EntryDetail detail, @Nullable String cursor) {
         return selection().page(detail, parameters.get("at"), cursor, (Integer) parameters.get("limit"));
     }
 
-    Call<Selection.Page> count() {
+    ApiCall<PagedQuery.Page> count() {
         return selection().count(parameters.get("at"), null);
     }
 
-    private Selection selection() {
-        return Selection.find(table, parameters);
+    private PagedQuery selection() {
+        return PagedQuery.find(table, parameters);
     }
 }

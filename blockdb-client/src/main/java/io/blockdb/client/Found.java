@@ -1,6 +1,6 @@
 package io.blockdb.client;
 
-import io.blockdb.client.wire.Selection;
+import io.blockdb.client.wire.PagedQuery;
 import io.blockdb.db.Hits;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +21,8 @@ public record Found(
         this(page, index, examined, List.of(), List.of());
     }
 
-    static Found of(Selection.Page page) {
-        return new Found(Answers.rows(page), page.index(), page.examined(), page.gaps(), page.groups());
+    static Found of(PagedQuery.Page page) {
+        return new Found(ResultConverter.rows(page), page.index(), page.examined(), page.gaps(), page.groups());
     }
 
     Page<Hits.Group> pageOfGroups() {

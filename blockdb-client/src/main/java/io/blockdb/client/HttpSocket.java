@@ -1,7 +1,7 @@
 package io.blockdb.client;
 
-import io.blockdb.client.wire.Answer;
-import io.blockdb.client.wire.Request;
+import io.blockdb.client.wire.ApiRequest;
+import io.blockdb.client.wire.ApiResponse;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ConnectException;
@@ -32,13 +32,13 @@ final class HttpSocket {
     private final URI server;
     private final SocketChannel channel;
     private final OutputStream out;
-    private final AnswerReader answers;
+    private final HttpResponseReader answers;
 
     private HttpSocket(URI server, SocketChannel channel, Socket socket, int answerLengthMax) throws IOException {
         this.server = URI.create(server.toASCIIString());
         this.channel = channel;
         this.out = socket.getOutputStream();
-        this.answers = new AnswerReader(socket.getInputStream(), answerLengthMax);
+        this.answers = new HttpResponseReader(socket.getInputStream(), answerLengthMax);
     }
 
     /**
@@ -88,7 +88,7 @@ final class HttpSocket {
     }
 
     /** Sends a request and reads its answer. */
-    Answer exchange(Request request, @Nullable String token) throws IOException {
+    ApiResponse exchange(ApiRequest request, @Nullable String token) throws IOException {
         try {
             write(request, token);
         } catch (IOException unsent) {
@@ -105,7 +105,7 @@ final class HttpSocket {
         return answers.read();
     }
 
-    private void write(Request request, @Nullable String token) throws IOException {
+    private void write(ApiRequest request, @Nullable String token) throws IOException {
         byte[] body = Objects.requireNonNullElse(request.body(), new byte[0]);
         byte[] head = head(request, token, body.length);
         // A small request goes in one packet.
@@ -118,7 +118,7 @@ final class HttpSocket {
         }
     }
 
-    private byte[] head(Request request, @Nullable String token, int bodyLength) {
+    private byte[] head(ApiRequest request, @Nullable String token, int bodyLength) {
         StringBuilder head = new StringBuilder(256);
         head.append(request.method()).append(' ').append(server.getRawPath());
         head.append(checked("the path", request.path()))

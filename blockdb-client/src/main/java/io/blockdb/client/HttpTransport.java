@@ -1,8 +1,8 @@
 package io.blockdb.client;
 
-import io.blockdb.client.wire.Answer;
+import io.blockdb.client.wire.ApiRequest;
+import io.blockdb.client.wire.ApiResponse;
 import io.blockdb.client.wire.CallException;
-import io.blockdb.client.wire.Request;
 import io.blockdb.client.wire.Transport;
 import io.blockdb.service.Task;
 import java.io.IOException;
@@ -35,16 +35,16 @@ record HttpTransport(
         Duration timeout,
         Duration retryFor,
         int answerLengthMax,
-        Timing timing)
+        ClientClock timing)
         implements Transport {
     static final String USER_AGENT = "blockdb-client";
 
     @Override
-    public CompletableFuture<Answer> exchange(URI server, Request request, @Nullable String token) {
+    public CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token) {
         CompletableFuture<HttpResponse<byte[]>> sent =
                 send(server, request, token, head -> new BoundedBody(answerLengthMax));
         // The timeout is set on another future, because only cancelling the original ends the exchange.
-        CompletableFuture<Answer> read = new CompletableFuture<>();
+        CompletableFuture<ApiResponse> read = new CompletableFuture<>();
         CompletableFuture<?> unused = sent.whenComplete((response, failure) -> {
             if (failure == null) {
                 read.complete(answer(response, response.body()));
@@ -57,9 +57,9 @@ record HttpTransport(
     }
 
     /** Gives an exchange its timeout, and explains its failure. Cancelling the result cancels the exchange. */
-    CompletableFuture<Answer> limited(CompletableFuture<Answer> read, URI server, Request request) {
+    CompletableFuture<ApiResponse> limited(CompletableFuture<ApiResponse> read, URI server, ApiRequest request) {
         Duration longest = Objects.requireNonNullElse(request.timeout(), timeout);
-        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        CompletableFuture<ApiResponse> answer = new CompletableFuture<>();
         CompletableFuture<?> unused = read.orTimeout(longest.toNanos(), TimeUnit.NANOSECONDS)
                 .whenComplete((value, failure) -> {
                     if (failure == null) {
@@ -77,7 +77,7 @@ record HttpTransport(
     }
 
     <B> CompletableFuture<HttpResponse<B>> send(
-            URI server, Request request, @Nullable String token, HttpResponse.BodyHandler<B> handler) {
+            URI server, ApiRequest request, @Nullable String token, HttpResponse.BodyHandler<B> handler) {
         byte[] body = request.body();
         HttpRequest.Builder builder = HttpRequest.newBuilder(URI.create(server + request.path()))
                 .header("User-Agent", USER_AGENT)
@@ -90,14 +90,14 @@ record HttpTransport(
         return http.sendAsync(builder.build(), handler);
     }
 
-    static Answer answer(HttpResponse<?> response, byte[] body) {
-        return Answer.of(
+    static ApiResponse answer(HttpResponse<?> response, byte[] body) {
+        return ApiResponse.of(
                 response.statusCode(),
                 name -> response.headers().firstValue(name).orElse(null),
                 body);
     }
 
-    private static Throwable explained(Throwable cause, URI server, Request request, Duration longest) {
+    private static Throwable explained(Throwable cause, URI server, ApiRequest request, Duration longest) {
         if (!(cause instanceof IOException) && !(cause instanceof TimeoutException)) {
             return cause;
         }
@@ -124,8 +124,8 @@ record HttpTransport(
     }
 
     @Override
-    public Backoff patience() {
-        return new Backoff(timing, retryFor);
+    public ClientBackoff retryPolicy() {
+        return new ClientBackoff(timing, retryFor);
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.blockdb.client;
 
-import io.blockdb.client.wire.Request;
+import io.blockdb.client.wire.ApiRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,10 +20,10 @@ public final class OutcomeUnknownException extends BlockDbClientException {
     }
 
     /** The exception for a call that failed with the given cause. */
-    static OutcomeUnknownException of(Request call, Throwable cause) {
+    static OutcomeUnknownException of(ApiRequest call, Throwable cause) {
         String repeat = call.idempotencyKey() != null
                 ? "repeating it with the idempotency key " + call.idempotencyKey() + " is safe for 24 hours"
-                : call.repeat() == Request.Repeat.SAFE_WRITE
+                : call.repeat() == ApiRequest.Idempotency.SAFE_WRITE
                         ? "repeating it is safe"
                         : "check the current state before you repeat it";
         return new OutcomeUnknownException(

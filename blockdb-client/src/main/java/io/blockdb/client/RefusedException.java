@@ -1,6 +1,6 @@
 package io.blockdb.client;
 
-import io.blockdb.client.wire.Problem;
+import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
 import java.util.List;
@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class RefusedException extends BlockDbClientException {
     private static final long serialVersionUID = 1L;
 
-    private final transient Problem problem;
+    private final transient ApiProblem problem;
 
-    RefusedException(Problem problem) {
+    RefusedException(ApiProblem problem) {
         super(problem.error() + " (" + problem.status() + "): " + problem.message(), null);
         this.problem = problem;
     }

@@ -1,10 +1,10 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
-import io.blockdb.client.wire.Call;
-import io.blockdb.client.wire.Selection;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.PagedQuery;
 import io.blockdb.db.KeyRange;
-import io.blockdb.service.Detail;
+import io.blockdb.service.EntryDetail;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -108,12 +108,12 @@ public record Scan(
         return new Scan(table, prefix, from, to, at, reverse, rows, cut);
     }
 
-    Call<Selection.Page> page(Detail detail, @Nullable String cursor) {
-        return Selection.scan(TableName.of(table), range(), reverse, false).page(detail, moment(), cursor, pageSize);
+    ApiCall<PagedQuery.Page> page(EntryDetail detail, @Nullable String cursor) {
+        return PagedQuery.scan(TableName.of(table), range(), reverse, false).page(detail, moment(), cursor, pageSize);
     }
 
-    Call<Selection.Page> count(@Nullable String cursor) {
-        return Selection.scan(TableName.of(table), range(), false, false).count(moment(), cursor);
+    ApiCall<PagedQuery.Page> count(@Nullable String cursor) {
+        return PagedQuery.scan(TableName.of(table), range(), false, false).count(moment(), cursor);
     }
 
     KeyRange range() {

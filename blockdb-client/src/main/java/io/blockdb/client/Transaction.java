@@ -1,10 +1,10 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
-import io.blockdb.client.wire.Call;
-import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.client.wire.TxCalls;
-import io.blockdb.service.Detail;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import java.time.Duration;
 import java.util.Objects;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class Transaction implements AutoCloseable {
-    private final Sender sender;
+    private final OperationRunner runner;
     private final TxCalls calls;
     private final Function<Commit, CompletableFuture<Commit>> check;
     private boolean open = true;
@@ -33,16 +33,16 @@ public final class Transaction implements AutoCloseable {
     private @Nullable BlockDbClientException setback;
 
     /** @param check fails if a commit belongs to another database */
-    Transaction(Sender sender, boolean readOnly, Function<Commit, CompletableFuture<Commit>> check) {
-        this.sender = sender;
-        this.calls = sender.call(TxCalls.begin(readOnly));
+    Transaction(OperationRunner runner, boolean readOnly, Function<Commit, CompletableFuture<Commit>> check) {
+        this.runner = runner;
+        this.calls = runner.call(TxCalls.begin(readOnly));
         this.check = check;
     }
 
     /** Runs work in a transaction and commits it. After a setback it does so again, until the time is over. */
     static <T extends @Nullable Object> T repeat(
-            Sender sender, Supplier<Transaction> begin, Function<Transaction, T> work) {
-        Backoff backoff = sender.transport().patience();
+            OperationRunner runner, Supplier<Transaction> begin, Function<Transaction, T> work) {
+        ClientBackoff backoff = runner.transport().retryPolicy();
         while (true) {
             Transaction transaction = begin.get();
             Duration pause;
@@ -56,7 +56,7 @@ public final class Transaction implements AutoCloseable {
                     throw e;
                 }
             }
-            sender.pause(pause);
+            runner.pause(pause);
         }
     }
 
@@ -80,8 +80,8 @@ public final class Transaction implements AutoCloseable {
     }
 
     private Optional<Row> get(Key key, boolean lock) {
-        return call(calls.get(key.tableName(), key.bytes(), Detail.VALUE, lock)
-                .map(Answers::row)
+        return call(calls.get(key.tableName(), key.bytes(), EntryDetail.VALUE, lock)
+                .map(ResultConverter::row)
                 .orEmpty(ErrorCode.NOT_FOUND));
     }
 
@@ -95,8 +95,8 @@ public final class Transaction implements AutoCloseable {
             throw new IllegalArgumentException("a transaction scans only its own state, and only forwards");
         }
         TableName table = TableName.of(scan.table());
-        return () -> new Listing<>(cursor ->
-                call(calls.scan(table, scan.range(), Detail.VALUE, cursor).map(Answers::rows)));
+        return () -> new PagingIterator<>(cursor ->
+                call(calls.scan(table, scan.range(), EntryDetail.VALUE, cursor).map(ResultConverter::rows)));
     }
 
     /** Puts a key at the commit. */
@@ -120,19 +120,19 @@ public final class Transaction implements AutoCloseable {
     }
 
     private void write(Batch one) {
-        Fields unused = call(calls.write(one.writes().get(0)));
+        ResponseFields unused = call(calls.write(one.writes().get(0)));
     }
 
-    private <T> T call(Call<T> call) {
+    private <T> T call(ApiCall<T> call) {
         checkOpen();
         try {
-            return sender.call(call);
+            return runner.call(call);
         } catch (RefusedException e) {
             throw noted(e);
         } catch (UnreachableException | OutcomeUnknownException e) {
             open = false;
-            if (!sender.isClosed()) {
-                CompletableFuture<?> unused = sender.start(errand -> errand.send(calls.rollback()));
+            if (!runner.isClosed()) {
+                CompletableFuture<?> unused = runner.start(operation -> operation.send(calls.rollback()));
             }
             Throwable cause = e instanceof UnreachableException ? e : Objects.requireNonNull(e.getCause());
             setback = new UnreachableException(cause.getMessage() + "; the transaction has written nothing", e);
@@ -157,10 +157,10 @@ public final class Transaction implements AutoCloseable {
     public Optional<Commit> commit() {
         checkOpen();
         try {
-            Optional<Commit> commit = sender.await(errand -> calls.commit(errand)
+            Optional<Commit> commit = runner.await(operation -> calls.commit(operation)
                     .thenCompose(written -> written.isEmpty()
                             ? CompletableFuture.completedFuture(Optional.<Commit>empty())
-                            : check.apply(Answers.commit(written.get())).thenApply(Optional::of)));
+                            : check.apply(ResultConverter.commit(written.get())).thenApply(Optional::of)));
             open = false;
             return commit;
         } catch (RefusedException e) {
@@ -176,7 +176,7 @@ public final class Transaction implements AutoCloseable {
     public void rollback() {
         if (open) {
             open = false;
-            Fields unused = sender.call(calls.rollback());
+            ResponseFields unused = runner.call(calls.rollback());
         }
     }
 
@@ -184,7 +184,7 @@ public final class Transaction implements AutoCloseable {
     @Override
     public void close() {
         try {
-            if (!sender.isClosed()) {
+            if (!runner.isClosed()) {
                 rollback();
             }
         } catch (BlockDbClientException unanswered) {

@@ -2,7 +2,7 @@ package io.blockdb.client;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
-import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.BundleVerifier;
@@ -46,7 +46,7 @@ final class TrustedDatabase {
 
     private final Keyring given;
     private final CheckpointStore store;
-    private final ServedProofs server;
+    private final ProofFetcher server;
 
     /** The ledgers whose answers without a proof are accepted. */
     private volatile List<LedgerId> related;
@@ -74,7 +74,7 @@ final class TrustedDatabase {
         }
     }
 
-    TrustedDatabase(Keyring given, CheckpointStore store, ServedProofs server) {
+    TrustedDatabase(Keyring given, CheckpointStore store, ProofFetcher server) {
         this.given = given;
         this.store = store;
         this.server = server;
@@ -89,10 +89,10 @@ final class TrustedDatabase {
             return CompletableFuture.completedFuture(answered);
         }
         return server.sender()
-                .start(errand -> errand.send(ProofCalls.USUAL.layout()))
+                .start(operation -> operation.send(ProofCalls.USUAL.layout()))
                 .thenAccept(receipt -> {
                     List<LedgerId> named = receipt.map(
-                                    each -> ServedProofs.layout(each).ledgers())
+                                    each -> ProofFetcher.layout(each).ledgers())
                             .orElse(List.of());
                     if (!named.contains(answered) || !named.containsAll(given.ledgers())) {
                         throw anotherDatabase("the server's ledger is " + answered);
@@ -116,7 +116,7 @@ final class TrustedDatabase {
     }
 
     /** The layout must be in the remembered history of shard 0. Otherwise new ledgers could replace the other shards. */
-    private Ledgers learn(ServedProofs from) {
+    private Ledgers learn(ProofFetcher from) {
         Receipt receipt = server.sender().call(from.of(null).layout()).orElse(null);
         if (receipt == null) {
             if (given.ledgers().size() > 1) {
@@ -124,7 +124,7 @@ final class TrustedDatabase {
             }
             return new Ledgers(given, null);
         }
-        ShardLayout layout = ServedProofs.layout(receipt);
+        ShardLayout layout = ProofFetcher.layout(receipt);
         if (!layout.ledgers().containsAll(given.ledgers())) {
             throw anotherDatabase("the server's ledgers are " + layout.ledgers());
         }
@@ -140,14 +140,14 @@ final class TrustedDatabase {
         }
     }
 
-    private TrustedLedger ledger(LedgerId id, ServedProofs from) {
+    private TrustedLedger ledger(LedgerId id, ProofFetcher from) {
         boolean first = id.equals(ledgers().first());
         return new TrustedLedger(
                 verifier(ledgers().keys(), id), first ? store : store.ofLedger(id), from.source(first ? null : id));
     }
 
     /** The member that answers signs alone, perhaps with a key that this client lacks. If that is too little, all are asked. */
-    private <T> T cosignedIfNeeded(Function<ServedProofs, T> proof) {
+    private <T> T cosignedIfNeeded(Function<ProofFetcher, T> proof) {
         try {
             return proof.apply(server);
         } catch (UnprovedException e) {
@@ -200,8 +200,8 @@ final class TrustedDatabase {
     }
 
     private Optional<ProvedReceipt> receipt(
-            LedgerId id, Function<ServedProofs, Call<Receipt>> call, Predicate<Receipt> wanted) {
-        Function<ServedProofs, Optional<ProvedReceipt>> proof = from -> {
+            LedgerId id, Function<ProofFetcher, ApiCall<Receipt>> call, Predicate<Receipt> wanted) {
+        Function<ProofFetcher, Optional<ProvedReceipt>> proof = from -> {
             TrustedLedger ledger = ledger(id, from);
             Checkpoint before = ledger.remembered();
             return server.sender()

@@ -1,6 +1,6 @@
 package io.blockdb.client;
 
-import io.blockdb.client.wire.Problem;
+import io.blockdb.client.wire.ApiProblem;
 import io.blockdb.client.wire.ServerEvent;
 import java.io.IOException;
 import java.net.URI;
@@ -37,10 +37,10 @@ import org.jspecify.annotations.Nullable;
 public final class Watch implements AutoCloseable {
     private static final Duration FOR_EVER = Duration.ofDays(365_000);
 
-    private final Sender sender;
+    private final OperationRunner runner;
     private final HttpTransport transport;
     private final WatchRequest request;
-    private final Backoff backoff;
+    private final ClientBackoff backoff;
     private final Consumer<Watch> whenClosed;
     /** The last delivered sequence number, by {@link Change#ledgerId}. */
     private final Map<@Nullable String, Long> lastSequences = new HashMap<>();
@@ -51,26 +51,26 @@ public final class Watch implements AutoCloseable {
     /** Whether attempts have failed since the server was last heard. The patience counts from the first of them. */
     private boolean failing;
 
-    private volatile @Nullable EventStream stream;
+    private volatile @Nullable ServerEventQueue stream;
     private volatile @Nullable CompletableFuture<Boolean> pausing;
     private volatile boolean closed;
 
     /** The first part of an answer: the stream of events, or the body of a refusal. */
-    private record Opened(@Nullable EventStream stream, byte[] refusal) {}
+    private record Opened(@Nullable ServerEventQueue stream, byte[] refusal) {}
 
     /**
      * A watch that is not connected yet.
      *
      * @param whenClosed called when the watch is closed
      */
-    Watch(Sender sender, WatchRequest request, Consumer<Watch> whenClosed) {
-        sender.checkOpen();
-        this.sender = sender;
-        this.transport = sender.transport();
+    Watch(OperationRunner runner, WatchRequest request, Consumer<Watch> whenClosed) {
+        runner.checkOpen();
+        this.runner = runner;
+        this.transport = runner.transport();
         this.request = request;
         this.whenClosed = whenClosed;
         this.lastEventId = request.lastEventId();
-        this.backoff = transport.patience();
+        this.backoff = transport.retryPolicy();
         this.lastHeard = transport.timing().nanoTime();
     }
 
@@ -99,7 +99,7 @@ public final class Watch implements AutoCloseable {
     public @Nullable Change poll(Duration wait) throws InterruptedException {
         long begin = transport.timing().nanoTime();
         while (true) {
-            EventStream open = connected();
+            ServerEventQueue open = connected();
             Duration left = wait.minusNanos(transport.timing().nanoTime() - begin);
             try {
                 ServerEvent event = open.poll(shorter(left, request.silenceMax()));
@@ -140,7 +140,7 @@ public final class Watch implements AutoCloseable {
             case ServerEvent.PLACE -> lastEventId = event.id();
             case "error" -> {
                 disconnect();
-                refused(Problem.of(event));
+                refused(ApiProblem.of(event));
             }
             case "entry" -> {
                 Change change = Change.of(event);
@@ -160,9 +160,9 @@ public final class Watch implements AutoCloseable {
         return null;
     }
 
-    private void checkHeard(EventStream open) throws IOException {
+    private void checkHeard(ServerEventQueue open) throws IOException {
         long now = transport.timing().nanoTime();
-        if (open.wasHeardOf()) {
+        if (open.hadActivity()) {
             failing = false;
             lastHeard = now;
         } else if (now - lastHeard >= request.silenceMax().toNanos()) {
@@ -172,22 +172,22 @@ public final class Watch implements AutoCloseable {
     }
 
     /** Returns the stream; connects first if there is none. */
-    EventStream connected() throws InterruptedException {
-        EventStream open = stream;
+    ServerEventQueue connected() throws InterruptedException {
+        ServerEventQueue open = stream;
         while (open == null) {
             checkOpen();
-            URI base = sender.connection().server();
+            URI base = runner.connection().server();
             try {
                 open = connect(base);
             } catch (IOException e) {
-                sender.connection().avoid(base);
+                runner.connection().avoid(base);
                 pause(null, new UnreachableException("watching at " + base + ": " + e, e));
             }
         }
         return open;
     }
 
-    private @Nullable EventStream connect(URI base) throws IOException, InterruptedException {
+    private @Nullable ServerEventQueue connect(URI base) throws IOException, InterruptedException {
         int eventLengthMax = transport.answerLengthMax();
         CompletableFuture<HttpResponse<Opened>> opening = transport.send(
                 base,
@@ -195,13 +195,13 @@ public final class Watch implements AutoCloseable {
                 transport.token(),
                 answer -> answer.statusCode() == 200
                         ? BodySubscribers.mapping(
-                                new EventStream(eventLengthMax), events -> new Opened(events, new byte[0]))
+                                new ServerEventQueue(eventLengthMax), events -> new Opened(events, new byte[0]))
                         : BodySubscribers.mapping(new BoundedBody(eventLengthMax), body -> new Opened(null, body)));
         HttpResponse<Opened> response = answered(opening);
-        EventStream opened = response.body().stream();
+        ServerEventQueue opened = response.body().stream();
         if (opened == null) {
-            sender.connection().avoid(base);
-            refused(Problem.of(HttpTransport.answer(response, response.body().refusal())));
+            runner.connection().avoid(base);
+            refused(ApiProblem.of(HttpTransport.answer(response, response.body().refusal())));
             return null;
         }
         String type = response.headers().firstValue("Content-Type").orElse("none");
@@ -234,9 +234,9 @@ public final class Watch implements AutoCloseable {
     }
 
     /** Waits if another attempt is worthwhile, otherwise throws. */
-    private void refused(Problem problem) throws InterruptedException {
+    private void refused(ApiProblem problem) throws InterruptedException {
         RefusedException refusal = new RefusedException(problem);
-        if (!problem.isPassing()) {
+        if (!problem.isTransient()) {
             throw refusal;
         }
         pause(problem.retryAfter(), refusal);
@@ -263,13 +263,13 @@ public final class Watch implements AutoCloseable {
     }
 
     private void checkOpen() {
-        if (closed || sender.isClosed()) {
+        if (closed || runner.isClosed()) {
             throw new IllegalStateException("the watch is closed");
         }
     }
 
     private void disconnect() {
-        EventStream open = stream;
+        ServerEventQueue open = stream;
         stream = null;
         if (open != null) {
             open.close();
@@ -280,7 +280,7 @@ public final class Watch implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        EventStream open = stream;
+        ServerEventQueue open = stream;
         if (open != null) {
             open.end();
         }

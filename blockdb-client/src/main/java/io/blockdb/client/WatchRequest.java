@@ -1,8 +1,8 @@
 package io.blockdb.client;
 
 import io.blockdb.base.TableName;
+import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.EntryCalls;
-import io.blockdb.client.wire.Request;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -97,7 +97,7 @@ public record WatchRequest(
         return new WatchRequest(table, key, prefix, from, lastEventId, values, longest, ledgerId);
     }
 
-    Request resuming(@Nullable String eventId) {
+    ApiRequest resuming(@Nullable String eventId) {
         return EntryCalls.watch(table, key, prefix, ledgerId, from, values, eventId);
     }
 }

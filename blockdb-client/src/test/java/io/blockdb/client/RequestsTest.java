@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.blockdb.client.wire.Answer;
-import io.blockdb.service.Detail;
+import io.blockdb.client.wire.ApiResponse;
+import io.blockdb.service.EntryDetail;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -54,7 +54,7 @@ class RequestsTest {
         Scan scan = Scan.of("t").from(VALUE).to(new byte[] {2}).at(7).reversed().pageSize(3);
         assertEquals(
                 "/api/v1/scan?table=t&encoding=base64&from=AQ%3D%3D&to=Ag%3D%3D&reverse=true&cursor=c%26d&limit=3",
-                scan.page(Detail.VALUE, "c&d").request().path());
+                scan.page(EntryDetail.VALUE, "c&d").request().path());
         refused(() -> scan.prefix("x"));
         refused(() -> Scan.of("t").pageSize(0));
         refused(() -> Scan.of("t").pageSize(1001));
@@ -100,18 +100,18 @@ class RequestsTest {
     @Test
     void retryAfter() {
         Instant now = Instant.parse("2026-11-21T12:00:00Z");
-        assertEquals(Duration.ofSeconds(5), Answer.retryAfter(" 5 ", now));
-        assertEquals(Duration.ofSeconds(30), Answer.retryAfter("Sat, 21 Nov 2026 12:00:30 GMT", now));
-        assertEquals(Duration.ZERO, Answer.retryAfter("Sat, 21 Nov 2026 11:00:00 GMT", now));
+        assertEquals(Duration.ofSeconds(5), ApiResponse.retryAfter(" 5 ", now));
+        assertEquals(Duration.ofSeconds(30), ApiResponse.retryAfter("Sat, 21 Nov 2026 12:00:30 GMT", now));
+        assertEquals(Duration.ZERO, ApiResponse.retryAfter("Sat, 21 Nov 2026 11:00:00 GMT", now));
         for (String senseless : List.of("", "-1", "1.5", "soon", "99999999999")) {
-            assertNull(Answer.retryAfter(senseless, now));
+            assertNull(ApiResponse.retryAfter(senseless, now));
         }
-        assertNull(Answer.retryAfter(null, now));
+        assertNull(ApiResponse.retryAfter(null, now));
     }
 
     @Test
     void aListingThatDoesNotEndIsNoticed() {
-        Listing<Integer> listing = new Listing<>(cursor -> new Page<>(List.of(1), "same"));
+        PagingIterator<Integer> listing = new PagingIterator<>(cursor -> new Page<>(List.of(1), "same"));
         assertEquals(1, listing.next());
         assertThrows(MalformedAnswerException.class, () -> {
             listing.next();

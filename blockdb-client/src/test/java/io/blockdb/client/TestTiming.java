@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** A clock that advances only when the client pauses or a test says so. Pauses end at once. */
-final class TestTiming implements Timing {
+final class TestTiming implements ClientClock {
     private final AtomicLong now = new AtomicLong();
     private final AtomicInteger keys = new AtomicInteger();
 

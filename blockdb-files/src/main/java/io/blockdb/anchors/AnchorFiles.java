@@ -3,10 +3,10 @@ package io.blockdb.anchors;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.blockdb.base.LedgerId;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.io.Replacement;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 
 /**
  * What the anchors of one ledger have accepted. It lies beside the ledger, because an entry for each acceptance would
- * need the next one. Each file has the text of one {@link Anchored}, and the checkpoint's size as its name.
+ * need the next one. Each file has the text of one {@link AnchoredCheckpoint}, and the checkpoint's size as its name.
  *
  * <pre>
  *   anchors/LEDGER/newest/SIZE   for each anchor, the newest checkpoint that it has accepted
@@ -58,8 +58,8 @@ public final class AnchorFiles {
     }
 
     /** The newest checkpoint of each anchor, with all anchors that have accepted it. The largest is first. */
-    public List<Anchored> newest() throws IOException {
-        TreeMap<Long, Anchored> found = new TreeMap<>();
+    public List<AnchoredCheckpoint> newest() throws IOException {
+        TreeMap<Long, AnchoredCheckpoint> found = new TreeMap<>();
         for (long size : sizes("newest")) {
             try {
                 found.put(size, read("newest", size));
@@ -71,8 +71,8 @@ public final class AnchorFiles {
     }
 
     /** The stamps that are kept for ever, of more than {@code after} blocks. The smallest is first. */
-    public List<Anchored> stamps(long after, int limit) throws IOException {
-        List<Anchored> found = new ArrayList<>();
+    public List<AnchoredCheckpoint> stamps(long after, int limit) throws IOException {
+        List<AnchoredCheckpoint> found = new ArrayList<>();
         for (long size : sizes("stamps")) {
             if (size > after && found.size() < limit) {
                 found.add(read("stamps", size));
@@ -87,10 +87,10 @@ public final class AnchorFiles {
      * @return {@link #newest} afterwards
      * @throws IllegalArgumentException if a stored checkpoint of that size has another root
      */
-    public List<Anchored> add(Anchored added) throws IOException {
-        TreeMap<Long, Anchored> all = new TreeMap<>();
+    public List<AnchoredCheckpoint> add(AnchoredCheckpoint added) throws IOException {
+        TreeMap<Long, AnchoredCheckpoint> all = new TreeMap<>();
         newest().forEach(each -> all.put(each.size(), each));
-        Anchored before = all.get(added.size());
+        AnchoredCheckpoint before = all.get(added.size());
         if (before != null
                 && !before.checkpoint().root().equals(added.checkpoint().root())) {
             throw new IllegalArgumentException("another checkpoint of " + added.size() + " blocks is stored");
@@ -99,15 +99,15 @@ public final class AnchorFiles {
         if (hour(added) >= 0 && hour(added) != lastHour) {
             keepStamp(added);
         }
-        Anchored merged = before == null ? added : before.with(added);
+        AnchoredCheckpoint merged = before == null ? added : before.with(added);
         write("newest", merged);
         all.put(merged.size(), merged);
 
-        List<Anchored> kept = new ArrayList<>();
+        List<AnchoredCheckpoint> kept = new ArrayList<>();
         Set<String> served = new HashSet<>();
-        for (Anchored each : all.descendingMap().values()) {
+        for (AnchoredCheckpoint each : all.descendingMap().values()) {
             if (served.addAll(
-                    each.acceptances().stream().map(Acceptance::anchor).toList())) {
+                    each.acceptances().stream().map(AnchorAcceptance::anchor).toList())) {
                 kept.add(each);
             } else {
                 files.delete(path("newest", each.size()));
@@ -117,14 +117,14 @@ public final class AnchorFiles {
     }
 
     /** Keeps the stamp of a checkpoint for ever. An earlier stamp of the same checkpoint stays, since it proves more. */
-    public void keepStamp(Anchored stamped) throws IOException {
+    public void keepStamp(AnchoredCheckpoint stamped) throws IOException {
         if (!files.exists(path("stamps", stamped.size()))) {
-            write("stamps", new Anchored(stamped.checkpoint(), stamped.of(Acceptance.Kind.STAMP)));
+            write("stamps", new AnchoredCheckpoint(stamped.checkpoint(), stamped.of(AnchorAcceptance.Kind.STAMP)));
         }
     }
 
-    private static long hour(Anchored anchored) {
-        return anchored.of(Acceptance.Kind.STAMP).stream()
+    private static long hour(AnchoredCheckpoint anchored) {
+        return anchored.of(AnchorAcceptance.Kind.STAMP).stream()
                 .mapToLong(stamp -> TimeUnit.MICROSECONDS.toHours(stamp.time()))
                 .max()
                 .orElse(-1);
@@ -150,11 +150,12 @@ public final class AnchorFiles {
         return String.format(Locale.ROOT, "%016d", size);
     }
 
-    private Anchored read(String part, long size) throws IOException {
+    private AnchoredCheckpoint read(String part, long size) throws IOException {
         Path path = path(part, size);
         try (ReadableFile file = files.openForReading(path)) {
             byte[] bytes = new byte[(int) Math.min(FILE_MAX, file.size())];
-            Anchored read = Anchored.parse(new String(bytes, 0, file.read(0, bytes, 0, bytes.length), UTF_8));
+            AnchoredCheckpoint read =
+                    AnchoredCheckpoint.parse(new String(bytes, 0, file.read(0, bytes, 0, bytes.length), UTF_8));
             if (read.size() != size) {
                 throw new MalformedException("expected a checkpoint of " + size + " blocks, found " + read.size());
             }
@@ -164,7 +165,7 @@ public final class AnchorFiles {
         }
     }
 
-    private void write(String part, Anchored anchored) throws IOException {
+    private void write(String part, AnchoredCheckpoint anchored) throws IOException {
         Path parent = directory.resolve(part);
         if (!files.exists(parent)) {
             files.createDirectories(parent);
@@ -173,6 +174,6 @@ public final class AnchorFiles {
             }
         }
         byte[] text = anchored.text().getBytes(UTF_8);
-        Replacement.write(files, parent, name(anchored.size()), "new", text, text.length);
+        AtomicFileWriter.write(files, parent, name(anchored.size()), "new", text, text.length);
     }
 }

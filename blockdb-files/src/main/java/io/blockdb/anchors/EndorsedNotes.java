@@ -23,16 +23,17 @@ public final class EndorsedNotes {
      * @param newest as {@link AnchorFiles#newest}
      * @return null if none covers the block and has what is wanted
      */
-    public static @Nullable Checkpoint covering(List<Anchored> newest, long height, Wanted wanted) throws IOException {
-        Comparator<Anchored> order = Comparator.comparingInt(
-                each -> wanted.witnessed() ? each.of(Acceptance.Kind.WITNESS).size() : 0);
-        Anchored best = newest.stream()
+    public static @Nullable Checkpoint covering(List<AnchoredCheckpoint> newest, long height, Wanted wanted)
+            throws IOException {
+        Comparator<AnchoredCheckpoint> order = Comparator.comparingInt(each ->
+                wanted.witnessed() ? each.of(AnchorAcceptance.Kind.WITNESS).size() : 0);
+        AnchoredCheckpoint best = newest.stream()
                 .filter(each -> each.size() > height)
-                .filter(each ->
-                        !wanted.witnessed() || !each.of(Acceptance.Kind.WITNESS).isEmpty())
-                .filter(each ->
-                        !wanted.stamped() || !each.of(Acceptance.Kind.STAMP).isEmpty())
-                .max(order.thenComparingLong(Anchored::size))
+                .filter(each -> !wanted.witnessed()
+                        || !each.of(AnchorAcceptance.Kind.WITNESS).isEmpty())
+                .filter(each -> !wanted.stamped()
+                        || !each.of(AnchorAcceptance.Kind.STAMP).isEmpty())
+                .max(order.thenComparingLong(AnchoredCheckpoint::size))
                 .orElse(null);
         try {
             return best == null ? null : endorsed(best, wanted);
@@ -42,26 +43,26 @@ public final class EndorsedNotes {
     }
 
     /** The checkpoint with all cosignatures and the time stamp that it has. */
-    public static Checkpoint whole(Anchored anchored) throws IOException {
+    public static Checkpoint whole(AnchoredCheckpoint anchored) throws IOException {
         try {
             return endorsed(
                     anchored,
-                    new Wanted(true, !anchored.of(Acceptance.Kind.STAMP).isEmpty()));
+                    new Wanted(true, !anchored.of(AnchorAcceptance.Kind.STAMP).isEmpty()));
         } catch (MalformedException e) {
             throw new IOException("a stored cosignature is damaged: " + e.getMessage(), e);
         }
     }
 
-    private static Checkpoint endorsed(Anchored anchored, Wanted wanted) throws MalformedException {
+    private static Checkpoint endorsed(AnchoredCheckpoint anchored, Wanted wanted) throws MalformedException {
         List<SignedNote.Line> lines = new ArrayList<>();
         if (wanted.witnessed()) {
-            for (Acceptance each : anchored.of(Acceptance.Kind.WITNESS)) {
+            for (AnchorAcceptance each : anchored.of(AnchorAcceptance.Kind.WITNESS)) {
                 lines.addAll(SignedNote.signatures(new String(each.evidence(), UTF_8)));
             }
         }
         if (wanted.stamped()) {
-            lines.add(
-                    Demands.stampLine(anchored.of(Acceptance.Kind.STAMP).get(0).evidence()));
+            lines.add(Demands.stampLine(
+                    anchored.of(AnchorAcceptance.Kind.STAMP).get(0).evidence()));
         }
         return Checkpoint.parse(anchored.checkpoint().signedNote().with(lines).toString());
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param selection the records that it is about
  * @param parts one for each ledger, in the order of the shards
  */
-public record Evidence(Selection selection, List<Part> parts) {
+public record Evidence(EvidenceSelection selection, List<Part> parts) {
     private static final int FINGERPRINT_BYTES = 16;
 
     /**
@@ -53,7 +53,7 @@ public record Evidence(Selection selection, List<Part> parts) {
      * @param head it shows the state after the blocks of this checkpoint
      */
     public record Beginning(
-            Selection selection,
+            EvidenceSelection selection,
             int shard,
             int shards,
             boolean values,
@@ -93,7 +93,7 @@ public record Evidence(Selection selection, List<Part> parts) {
 
     /** The first 16 bytes of the SHA-256 of a verifier key's text, in groups of four hex digits. */
     public static String fingerprint(VerifierKey key) {
-        byte[] hash = Lines.sha256().digest(key.toString().getBytes(UTF_8));
+        byte[] hash = EvidenceLineBuffer.sha256().digest(key.toString().getBytes(UTF_8));
         return HexFormat.of().formatHex(hash, 0, FINGERPRINT_BYTES).replaceAll("....(?=.)", "$0 ");
     }
 }

@@ -1,6 +1,6 @@
 package io.blockdb.evidence;
 
-import static io.blockdb.evidence.PartChecker.require;
+import static io.blockdb.evidence.EvidencePartChecker.require;
 
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
@@ -35,7 +35,7 @@ public final class EvidenceChecker {
         List<Evidence.Part> parts = new ArrayList<>();
         try {
             for (Iterator<String> lines = data.lines().iterator(); lines.hasNext(); ) {
-                parts.add(new PartChecker(lines, signers, keyring).check());
+                parts.add(new EvidencePartChecker(lines, signers, keyring).check());
             }
         } catch (MalformedException e) {
             throw tooNewOrInvalid(e);
@@ -67,8 +67,9 @@ public final class EvidenceChecker {
     public static Evidence checkWithOwnKeys(String data) throws MalformedException, ProofException {
         List<Signer> signers = new ArrayList<>();
         try {
-            for (String line : data.lines().filter(PartChecker::isBeginning).toList()) {
-                signers.add(new Signer(PartChecker.beginning(line).keys()));
+            for (String line :
+                    data.lines().filter(EvidencePartChecker::isBeginning).toList()) {
+                signers.add(new Signer(EvidencePartChecker.beginning(line).keys()));
             }
             return check(data, signers, 1);
         } catch (IllegalArgumentException e) {

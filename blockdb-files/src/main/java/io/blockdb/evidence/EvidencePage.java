@@ -32,27 +32,27 @@ public final class EvidencePage {
      * @param data its data block
      * @param page the hash of all the rest
      */
-    public record Opened(String data, Hash page) {}
+    public record ParsedPage(String data, Hash page) {}
 
-    private static final class Current {
+    private static final class InstanceHolder {
         static final EvidencePage PAGE = new EvidencePage();
     }
 
     private EvidencePage() {
-        String page = SinglePage.of(
-                        SinglePage.OWN + "page.html",
-                        List.of(SinglePage.OWN + "page.css", SinglePage.OWN + "report.css"),
-                        SinglePage.OWN + "page.js")
+        String page = SelfContainedPage.of(
+                        SelfContainedPage.OWN + "page.html",
+                        List.of(SelfContainedPage.OWN + "page.css", SelfContainedPage.OWN + "report.css"),
+                        SelfContainedPage.OWN + "page.js")
                 .html();
         int data = page.indexOf(OPENING) + OPENING.length();
         this.before = page.substring(0, data).getBytes(UTF_8);
         this.after = page.substring(data).getBytes(UTF_8);
-        this.hash = Hash.of(Lines.sha256().digest(page.getBytes(UTF_8)));
+        this.hash = Hash.of(EvidenceLineBuffer.sha256().digest(page.getBytes(UTF_8)));
     }
 
     /** The page that this release writes. */
     public static EvidencePage current() {
-        return Current.PAGE;
+        return InstanceHolder.PAGE;
     }
 
     /** The SHA-256 of the page with an empty data block. */
@@ -75,7 +75,7 @@ public final class EvidencePage {
      * @throws MalformedException if it is no evidence file, or breaks off
      * @throws ProofException if it has two data blocks
      */
-    public static Opened open(byte[] file) throws MalformedException, ProofException {
+    public static ParsedPage open(byte[] file) throws MalformedException, ProofException {
         String text = new String(file, ISO_8859_1).replace("\r\n", "\n");
         int opening = text.indexOf(OPENING);
         int end = opening < 0 ? -1 : text.indexOf(CLOSING, opening);
@@ -83,9 +83,10 @@ public final class EvidencePage {
             throw new MalformedException("it has no whole data block");
         }
         int data = opening + OPENING.length();
-        PartChecker.require(text.indexOf(OPENING, data) < 0, "the file has two data blocks");
+        EvidencePartChecker.require(text.indexOf(OPENING, data) < 0, "the file has two data blocks");
         int mark = text.startsWith("\u00ef\u00bb\u00bf") ? 3 : 0;
         byte[] page = (text.substring(mark, data) + text.substring(end)).getBytes(ISO_8859_1);
-        return new Opened(text.substring(data, end), Hash.of(Lines.sha256().digest(page)));
+        return new ParsedPage(
+                text.substring(data, end), Hash.of(EvidenceLineBuffer.sha256().digest(page)));
     }
 }

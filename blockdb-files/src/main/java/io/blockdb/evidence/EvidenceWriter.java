@@ -3,8 +3,8 @@ package io.blockdb.evidence;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.blockdb.anchors.Acceptance;
-import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.AnchorAcceptance;
+import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.anchors.EndorsedNotes;
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
@@ -54,10 +54,10 @@ public final class EvidenceWriter {
     private final Replica replica;
     private final BlockDb db;
     private final Cosigners cosigners;
-    private final Selection selection;
-    private final Sight sight;
+    private final EvidenceSelection selection;
+    private final EvidenceRights rights;
     private final int bytesMax;
-    private final Lines lines;
+    private final EvidenceLineBuffer lines;
     private final Set<String> authors = new TreeSet<>();
 
     /** The other members of a cluster. */
@@ -71,15 +71,16 @@ public final class EvidenceWriter {
     }
 
     /** @param bytesMax what is left of {@link #BYTES_MAX} */
-    public EvidenceWriter(Replica replica, Cosigners cosigners, Selection selection, Sight sight, int bytesMax)
+    public EvidenceWriter(
+            Replica replica, Cosigners cosigners, EvidenceSelection selection, EvidenceRights rights, int bytesMax)
             throws IOException {
         this.replica = replica;
         this.db = replica.database();
         this.cosigners = cosigners;
         this.selection = selection;
-        this.sight = sight;
+        this.rights = rights;
         this.bytesMax = bytesMax;
-        this.lines = new Lines(bytesMax);
+        this.lines = new EvidenceLineBuffer(bytesMax);
     }
 
     /**
@@ -91,12 +92,12 @@ public final class EvidenceWriter {
      * @param made when the file was begun, in microseconds. It tells its parts from those of other files
      * @throws StoreException if the part is too large, or an anchor contradicts the ledger
      */
-    public byte[] write(Checkpoint head, List<Anchored> anchors, Hash page, long made) throws IOException {
+    public byte[] write(Checkpoint head, List<AnchoredCheckpoint> anchors, Hash page, long made) throws IOException {
         Snapshot state = db.snapshotAt(head.treeSize() - 1);
         int most = bytesMax / REVISION_BYTES_MIN;
         List<Long> sequences = state.sequences(selection.table(), selection.range(), most + 1);
         if (sequences.size() > most) {
-            throw Lines.tooLarge();
+            throw EvidenceLineBuffer.tooLarge();
         }
         beginning(head, page, made);
         for (long sequence : sequences.stream().sorted().toList()) {
@@ -106,7 +107,7 @@ public final class EvidenceWriter {
         if (state.isProved(selection.table())) {
             completeness(head);
         }
-        for (Anchored anchored : anchors) {
+        for (AnchoredCheckpoint anchored : anchors) {
             anchor(anchored, head);
         }
         String seal = db.seal(head, lines.hash()).note();
@@ -124,7 +125,7 @@ public final class EvidenceWriter {
             json.writeNumberField(
                     "shard", layout == null ? 0 : layout.shardOf(head.origin().ledgerId()));
             json.writeNumberField("shards", layout == null ? 1 : layout.count());
-            json.writeStringField("values", sight.values() ? "shown" : "withheld");
+            json.writeStringField("values", rights.values() ? "shown" : "withheld");
             json.writeNumberField("made", made);
             json.writeStringField("page", page.toString());
             json.writeArrayFieldStart("keys");
@@ -138,11 +139,11 @@ public final class EvidenceWriter {
 
     /** Key and value are written as text where they are text, so that the file can be read and searched without a program. */
     private void revision(Receipt whole, Snapshot state, Checkpoint head) throws IOException {
-        Receipt receipt = sight.values() ? whole : whole.withheld();
+        Receipt receipt = rights.values() ? whole : whole.withheld();
         byte[] value = receipt.value();
         byte[] salt = receipt.salt();
         String text = value == null || value.length > TEXT_BYTES_MAX ? null : textOf(value);
-        long erasedBy = whole.value() == null && sight.audits()
+        long erasedBy = whole.value() == null && rights.audits()
                 ? state.newestSequence(ERASURES, erasureKey(receipt.sequence()))
                 : -1;
         Receipt erasure = erasedBy < 0 ? null : db.receipt(erasedBy, head);
@@ -181,7 +182,7 @@ public final class EvidenceWriter {
 
     private void names() throws IOException {
         for (String id : authors) {
-            String name = sight.audits() || id.equals(sight.principal())
+            String name = rights.audits() || id.equals(rights.principal())
                     ? Entry.Author.of(id, replica).name()
                     : null;
             if (name != null) {
@@ -216,7 +217,7 @@ public final class EvidenceWriter {
         }
     }
 
-    private void anchor(Anchored anchored, Checkpoint head) throws IOException {
+    private void anchor(AnchoredCheckpoint anchored, Checkpoint head) throws IOException {
         if (anchored.size() > head.treeSize()
                 || !db.engine()
                         .rootAt(anchored.size())
@@ -239,9 +240,9 @@ public final class EvidenceWriter {
         });
     }
 
-    private static void acceptances(JsonGenerator json, Anchored anchored) throws IOException {
+    private static void acceptances(JsonGenerator json, AnchoredCheckpoint anchored) throws IOException {
         json.writeArrayFieldStart("accepted");
-        for (Acceptance each : anchored.acceptances()) {
+        for (AnchorAcceptance each : anchored.acceptances()) {
             json.writeStartObject();
             json.writeStringField("name", each.anchor());
             json.writeNumberField("time", each.time());

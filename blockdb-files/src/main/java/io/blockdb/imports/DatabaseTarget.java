@@ -13,10 +13,10 @@ import java.util.stream.IntStream;
 public final class DatabaseTarget implements ImportTarget {
     private final ImportDatabase db;
     private final TablePolicies policies;
-    private Written written;
+    private ImportedRange written;
 
     /** @param written the entries that this run of the import wrote before it was interrupted */
-    public DatabaseTarget(ImportDatabase db, Written written) {
+    public DatabaseTarget(ImportDatabase db, ImportedRange written) {
         this.db = db;
         this.policies = new TablePolicies(db);
         this.written = written;

@@ -2,7 +2,7 @@ package io.blockdb.imports;
 
 import io.blockdb.db.WriteBatch;
 import io.blockdb.rows.OperationLine;
-import io.blockdb.rows.OtherLine;
+import io.blockdb.rows.SkippedLine;
 import io.blockdb.rows.TableLine;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,11 +20,11 @@ public final class ImportBatch {
     static final String EXPIRED = "its entry has expired";
 
     /** A line that cannot be written, and the reason. */
-    record Refused(long line, String reason) {}
+    record RefusedLine(long line, String reason) {}
 
     private final List<OperationLine> operations = new ArrayList<>();
-    private final List<Refused> refused = new ArrayList<>();
-    private final List<OtherLine> skipped = new ArrayList<>(0);
+    private final List<RefusedLine> refused = new ArrayList<>();
+    private final List<SkippedLine> skipped = new ArrayList<>(0);
     private final KeySet keys = new KeySet();
     private final Map<OperationLine, Long> repeated = new HashMap<>(0);
     private WriteBatch writes = new WriteBatch();
@@ -64,22 +64,22 @@ public final class ImportBatch {
 
     void refuse(long line, String reason) {
         lines++;
-        refused.add(new Refused(line, reason));
+        refused.add(new RefusedLine(line, reason));
     }
 
     /** Counts a line that is left out because its entry has expired. */
     void expire(long line) {
         lines++;
         expired++;
-        skip(OtherLine.skipped(line, EXPIRED));
+        skip(SkippedLine.skipped(line, EXPIRED));
     }
 
     /** Remembers a line that is no record. It does not count as a line of the batch. */
-    void skip(OtherLine line) {
+    void skip(SkippedLine line) {
         skipped.add(line);
     }
 
-    public List<OtherLine> skipped() {
+    public List<SkippedLine> skipped() {
         return skipped;
     }
 
@@ -116,7 +116,7 @@ public final class ImportBatch {
         }
     }
 
-    List<Refused> refused() {
+    List<RefusedLine> refused() {
         return refused;
     }
 

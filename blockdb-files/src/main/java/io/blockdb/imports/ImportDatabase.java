@@ -5,8 +5,8 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.Operation;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.service.At;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import java.io.IOException;
 import java.util.List;
 
@@ -23,7 +23,7 @@ public interface ImportDatabase {
     Commit define(Operation definition) throws IOException;
 
     /** The database at a moment. */
-    Moment read(At at) throws IOException;
+    Moment read(ReadPoint at) throws IOException;
 
     /** The database as it is now. */
     Moment now() throws IOException;

@@ -1,11 +1,11 @@
 package io.blockdb.imports;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.blockdb.imports.ShownLines.Outcome;
+import io.blockdb.imports.ReportLineSelector.Outcome;
 import io.blockdb.rows.ColumnType;
-import io.blockdb.rows.Layout;
+import io.blockdb.rows.DialectDetector;
+import io.blockdb.rows.ImportLayout;
 import io.blockdb.rows.OperationLine;
-import io.blockdb.rows.TableSearch;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
@@ -16,10 +16,10 @@ public final class ImportJson {
     private ImportJson() {}
 
     /** Writes the fields that say how the file is read. */
-    public static void layout(JsonGenerator json, Layout layout) throws IOException {
+    public static void layout(JsonGenerator json, ImportLayout layout) throws IOException {
         json.writeStringField("format", layout.format().toString());
         json.writeStringField("encoding", layout.encoding().name());
-        TableSearch.Table table = layout.table();
+        DialectDetector.Table table = layout.table();
         if (table != null) {
             json.writeStringField(
                     "separator", Character.toString(table.dialect().separator()));

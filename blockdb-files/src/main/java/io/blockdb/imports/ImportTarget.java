@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What an {@link Importer} writes to: a database, or a {@link Rehearsal} of it.
+ * What an {@link Importer} writes to: a database, or a {@link DryRunTarget} of it.
  *
  * <p>Threading: one thread at a time.
  */

@@ -4,9 +4,9 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.rows.InputLine;
 import io.blockdb.rows.OperationLine;
-import io.blockdb.rows.OtherLine;
+import io.blockdb.rows.SkippedLine;
 import io.blockdb.rows.TableLine;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ public final class Importer {
         void failed(long line, String reason);
 
         /** A line was not written, and that is no failure. */
-        void skipped(OtherLine line);
+        void skipped(SkippedLine line);
 
         /** Everything up to the end of this batch was handled. It has lost its refused operations. */
         void reached(ImportBatch batch) throws IOException;
@@ -142,10 +142,10 @@ public final class Importer {
     public String summary() {
         return "imported %s, already there %s, failed %s%s"
                 .formatted(
-                        Counts.format(imported),
-                        Counts.format(existing),
-                        Counts.format(failed),
-                        expired == 0 ? "" : ", expired " + Counts.format(expired));
+                        CountFormat.format(imported),
+                        CountFormat.format(existing),
+                        CountFormat.format(failed),
+                        expired == 0 ? "" : ", expired " + CountFormat.format(expired));
     }
 
     /**
@@ -155,7 +155,7 @@ public final class Importer {
      *     written
      */
     public void write(ImportBatch batch) throws IOException {
-        for (ImportBatch.Refused refused : batch.refused()) {
+        for (ImportBatch.RefusedLine refused : batch.refused()) {
             fail(refused.line(), refused.reason());
         }
         batch.skipped().forEach(listener::skipped);
@@ -223,7 +223,7 @@ public final class Importer {
             OperationLine operation = operations.get(number);
             if (e.reason() == Reason.EXPIRED) {
                 expired++;
-                listener.skipped(OtherLine.skipped(operation.line(), ImportBatch.EXPIRED));
+                listener.skipped(SkippedLine.skipped(operation.line(), ImportBatch.EXPIRED));
             } else {
                 fail(operation.line(), operation.complaint(e));
             }
@@ -260,7 +260,7 @@ public final class Importer {
 
     private void alreadyThere(InputLine line) {
         existing++;
-        listener.skipped(OtherLine.skipped(line.line(), "it is already there"));
+        listener.skipped(SkippedLine.skipped(line.line(), "it is already there"));
     }
 
     private void fail(long line, String reason) {

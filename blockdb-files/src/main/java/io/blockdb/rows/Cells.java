@@ -34,7 +34,7 @@ final class Cells {
 
     /** Whether a cell looks like an amount, a date or a time, in any notation. */
     static boolean isFigure(String cell) {
-        return NumberCells.isNumber(cell) || DateCells.isDate(cell) || Header.isNumber(cell);
+        return NumberCellConverter.isNumber(cell) || DateCellConverter.isDate(cell) || Header.isNumber(cell);
     }
 
     /** The beginning of a text in quotes, for a message. */

@@ -3,7 +3,7 @@ package io.blockdb.rows;
 import io.blockdb.input.InputException;
 import io.blockdb.input.KeyTemplate;
 import io.blockdb.rows.RowOperations.Footer;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -50,11 +50,11 @@ public record FileOptions(
         return DataFormat.CSV;
     }
 
-    TableSearch.Shape shape(DataFormat format) throws IOException {
+    DialectDetector.Shape shape(DataFormat format) throws IOException {
         if (headerLine != null && headerLine < 1) {
             throw new UsageException("--header-line must be at least 1, is " + headerLine);
         }
-        return new TableSearch.Shape(
+        return new DialectDetector.Shape(
                 separator == null ? null : Dialect.separator(separator),
                 format == DataFormat.TSV ? '\t' : ',',
                 escapes,
@@ -105,7 +105,7 @@ public record FileOptions(
         }
         if (!footerRows.matches("[0-9]{1,9}") || Integer.parseInt(footerRows) > RowOperations.FOOTER_MAX) {
             throw new UsageException("--skip-footer '" + footerRows + "': expected 0 to "
-                    + Counts.format(RowOperations.FOOTER_MAX) + " rows, or no number");
+                    + CountFormat.format(RowOperations.FOOTER_MAX) + " rows, or no number");
         }
         return new Footer(true, Integer.parseInt(footerRows));
     }

@@ -1,6 +1,6 @@
 package io.blockdb.rows;
 
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Spelling;
 import io.blockdb.text.UsageException;
 import java.text.Normalizer;
@@ -161,7 +161,7 @@ public record Header(List<String> names, Set<String> repeated, int named, boolea
         if (emptyRest && (pad || found <= widthMax)) {
             return;
         }
-        throw new UsageException("expected " + Counts.format(named, "field") + " as in the header, found " + found
+        throw new UsageException("expected " + CountFormat.format(named, "field") + " as in the header, found " + found
                 + (row.lastLine() > row.line() ? " up to line " + row.lastLine() : "")
                 + (found < named ? " (--pad treats missing ones as empty)" : "")
                 + (emptyRest ? " (if no cell lacks its quotes, --pad ignores the empty ones at the end)" : ""));

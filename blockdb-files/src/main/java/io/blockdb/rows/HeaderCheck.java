@@ -47,7 +47,7 @@ final class HeaderCheck {
     private HeaderCheck() {}
 
     /** @throws UsageException if the header of the table may be a record */
-    static void require(TableSearch.Table table) {
+    static void require(DialectDetector.Table table) {
         List<String> names = table.header().names().subList(0, table.header().named());
         boolean confirmed = false;
         for (int i = 0; i < names.size(); i++) {
@@ -67,7 +67,7 @@ final class HeaderCheck {
     }
 
     /** The cells of a column that are not blank. */
-    private static List<String> below(TableSearch.Table table, int column) {
+    private static List<String> below(DialectDetector.Table table, int column) {
         return table.body().stream()
                 .filter(row -> column < row.size() && !row.get(column).isBlank())
                 .map(row -> row.get(column))
@@ -80,7 +80,7 @@ final class HeaderCheck {
         return words.length <= 2 && Arrays.stream(words).anyMatch(NAMES::contains);
     }
 
-    private static UsageException refusal(TableSearch.Table table, String what) {
+    private static UsageException refusal(DialectDetector.Table table, String what) {
         return new UsageException("line " + table.line() + " " + what
                 + ": name the columns of a file without a header with --columns, or confirm the header with --header-line "
                 + table.line());

@@ -33,7 +33,7 @@ public final class ImportedFile {
     private final FileOptions options;
     private final int rowMax;
     private @Nullable InputText text;
-    private @Nullable Layout layout;
+    private @Nullable ImportLayout layout;
     /** Checks the text before anything is written; null if only its encoding is checked. */
     private @Nullable ContentCheck furtherCheck;
     /** What was recognized in the file and decides how it is read. */
@@ -55,7 +55,7 @@ public final class ImportedFile {
     public OperationInput open(LineSource source, String file, TableName name, InstantSource clock) throws IOException {
         KeyTemplate key = options.template();
         DataFormat format = options.formatOf(file);
-        TableSearch.Shape shape = options.shape(format);
+        DialectDetector.Shape shape = options.shape(format);
         if (key == null && !options.types().names().isEmpty()) {
             throw new UsageException("--type needs --key or --key-template");
         }
@@ -67,7 +67,7 @@ public final class ImportedFile {
             if (!opened.charset().equals(StandardCharsets.UTF_8)) {
                 found.add("encoding " + opened.charset());
             }
-            layout = new Layout(format, opened.charset(), null, List.of(), List.of());
+            layout = new ImportLayout(format, opened.charset(), null, List.of(), List.of());
             OperationInput operations = format == DataFormat.JSONL
                     ? objects(opened, key, name, clock)
                     : rows(opened, shape, key, name, clock);
@@ -112,7 +112,7 @@ public final class ImportedFile {
         }
         JsonOperations.Mapping mapping = key == null
                 ? new OperationParser(name, clock)::parseAny
-                : new KeyedLines(name, key, options.valueField());
+                : new KeyedJsonMapping(name, key, options.valueField());
         return new JsonOperations(new JsonInput(opened.content()), mapping);
     }
 
@@ -160,7 +160,11 @@ public final class ImportedFile {
     }
 
     private OperationInput rows(
-            InputText opened, TableSearch.Shape shape, @Nullable KeyTemplate key, TableName name, InstantSource clock)
+            InputText opened,
+            DialectDetector.Shape shape,
+            @Nullable KeyTemplate key,
+            TableName name,
+            InstantSource clock)
             throws IOException {
         String first = opened.firstLine();
         if (first.matches("\\[?\\s*\\{\\s*(\".*|)") || first.equals("[")) {
@@ -175,11 +179,11 @@ public final class ImportedFile {
         }
         Set<String> named = key == null ? Set.of("key") : fields(key);
         Set<String> wanted = named.isEmpty() ? Set.copyOf(options.types().names()) : named;
-        TableSearch.Table table = new TableSearch(
+        DialectDetector.Table table = new DialectDetector(
                         opened.head(),
                         shape,
                         header -> key == null
-                                ? ExportedRows.fits(header)
+                                ? ExportedRowMapping.fits(header)
                                 : wanted.stream().allMatch(header::has))
                 .find();
         if (table.line() != 1 || !table.dialect().equals(shape.usual() == ',' ? Dialect.CSV : Dialect.EXPORTED_TSV)) {
@@ -187,37 +191,40 @@ public final class ImportedFile {
         }
         Header header = table.header();
         RowMapping mapping = key == null
-                ? new ExportedRows(name, clock, header)
-                : new KeyedRows(
+                ? new ExportedRowMapping(name, clock, header)
+                : new KeyedRowMapping(
                         name, header, key, options.valueField(), options.types().columns(header));
         // Somebody who writes --key 1 may mean the first column of a file without a header.
         if (table.line() > 0 && shape.headerLine() == 0 && wanted.stream().allMatch(Cells::isFigure)) {
             HeaderCheck.require(table);
         }
         List<TypedColumn> typed = options.types().columns(header);
-        Totals totals = key == null ? null : new Totals(header, table.body());
-        layout = new Layout(
+        FooterDetector footerDetector = key == null ? null : new FooterDetector(header, table.body());
+        layout = new ImportLayout(
                 layout().format(), opened.charset(), table, typed, opened.titles(table.lines(), table.line()));
         if (key != null && !typed.isEmpty()) {
-            RowMapping checked = new KeyedRows(name, header, key, options.valueField(), typed);
-            furtherCheck = content -> refuseUndecided(rows(content, table, checked, totals));
+            RowMapping checked = new KeyedRowMapping(name, header, key, options.valueField(), typed);
+            furtherCheck = content -> refuseUndecided(rows(content, table, checked, footerDetector));
         }
-        return rows(opened.content(), table, mapping, totals);
+        return rows(opened.content(), table, mapping, footerDetector);
     }
 
     private RowOperations rows(
-            InputStream content, TableSearch.Table table, RowMapping mapping, @Nullable Totals totals)
+            InputStream content,
+            DialectDetector.Table table,
+            RowMapping mapping,
+            @Nullable FooterDetector footerDetector)
             throws IOException {
         DelimitedInput rows = new DelimitedInput(content, table.dialect(), DelimitedInput.READ_SIZE, rowMax);
         rows.skipTo(table.offset(), table.lines());
-        return new RowOperations(rows, table, mapping, totals, options.footer());
+        return new RowOperations(rows, table, mapping, footerDetector, options.footer());
     }
 
     private static void refuseUndecided(OperationInput rows) throws IOException {
         while (rows.next()) {
             try {
                 rows.read();
-            } catch (UndecidedException e) {
+            } catch (AmbiguousCellException e) {
                 throw new UsageException("line " + rows.line() + ": " + e.getMessage() + "; nothing was written");
             } catch (UsageException e) {
                 // Only this row fails. The import reports it.
@@ -226,7 +233,7 @@ public final class ImportedFile {
     }
 
     /** How the file that was opened last is read. */
-    public Layout layout() {
+    public ImportLayout layout() {
         return Objects.requireNonNull(layout);
     }
 

@@ -35,9 +35,9 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
      * @throws UsageException if the input is not text, or not in this encoding
      */
     static InputText open(LineSource source, @Nullable String encoding) throws IOException {
-        byte[] start = source.content().readNBytes(FileKind.START);
-        FileKind.check(start);
-        Charset charset = FileKind.encoding(encoding, start);
+        byte[] start = source.content().readNBytes(FileTypeDetector.START);
+        FileTypeDetector.check(start);
+        Charset charset = FileTypeDetector.encoding(encoding, start);
         InputStream in = new SequenceInputStream(new ByteArrayInputStream(start), source.content());
         boolean direct = source.isFile() && charset.equals(StandardCharsets.UTF_8);
         InputStream text = direct ? in : new TextInput(in, charset);
@@ -92,16 +92,16 @@ record InputText(byte[] head, boolean whole, InputStream content, Charset charse
     }
 
     /** The lines that are not blank among the first ones, except the header. */
-    List<OtherLine> titles(long lines, long header) {
+    List<SkippedLine> titles(long lines, long header) {
         List<String> first = new String(head, StandardCharsets.UTF_8)
                 .replace("\ufeff", "")
                 .lines()
                 .limit(lines)
                 .toList();
-        List<OtherLine> titles = new ArrayList<>();
+        List<SkippedLine> titles = new ArrayList<>();
         for (int i = 0; i < first.size(); i++) {
             if ((header == 0 || i + 1 < header) && !first.get(i).isBlank()) {
-                titles.add(OtherLine.skipped(i + 1, Cells.shown(first.get(i)) + " is above the table"));
+                titles.add(SkippedLine.skipped(i + 1, Cells.shown(first.get(i)) + " is above the table"));
             }
         }
         return titles;

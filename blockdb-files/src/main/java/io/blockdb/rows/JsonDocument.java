@@ -8,7 +8,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import io.blockdb.input.ObjectParser;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -91,7 +91,8 @@ final class JsonDocument {
         if (missing.isEmpty() || !nested) {
             return;
         }
-        String more = fieldCount > fields.size() ? " and " + Counts.format(fieldCount - fields.size()) + " more" : "";
+        String more =
+                fieldCount > fields.size() ? " and " + CountFormat.format(fieldCount - fields.size()) + " more" : "";
         throw new UsageException("expected JSON objects with the field '"
                 + missing.iterator().next() + "', found one object with the fields " + String.join(", ", fields)
                 + more

@@ -12,7 +12,7 @@ import java.util.zip.ZipException;
 /** The content of a file or of standard input, unpacked if it is compressed by gzip. */
 public final class LineSource implements Closeable {
     private final InputStream content;
-    private final Counting counting;
+    private final CountingStream counting;
     private final boolean file;
     private final long size;
 
@@ -21,7 +21,7 @@ public final class LineSource implements Closeable {
      * @param size in bytes; 0 if it is not known
      */
     public LineSource(String name, InputStream source, boolean file, long size) throws IOException {
-        this.counting = new Counting(source);
+        this.counting = new CountingStream(source);
         this.content = unpacked(name, counting);
         this.file = file;
         this.size = size;
@@ -37,7 +37,7 @@ public final class LineSource implements Closeable {
         byte[] magic = source.readNBytes(2);
         source.unread(magic);
         boolean compressed = magic.length == 2 && magic[0] == 0x1f && magic[1] == (byte) 0x8b;
-        return compressed || name.endsWith(".gz") ? new Unpacked(name, source) : source;
+        return compressed || name.endsWith(".gz") ? new DecompressingStream(name, source) : source;
     }
 
     /** The content as lines. Use either this or {@link #content}. */
@@ -71,10 +71,10 @@ public final class LineSource implements Closeable {
     }
 
     /** Unpacks gzip. Its errors name the file. */
-    private static final class Unpacked extends FilterInputStream {
+    private static final class DecompressingStream extends FilterInputStream {
         private final String name;
 
-        Unpacked(String name, InputStream packed) throws IOException {
+        DecompressingStream(String name, InputStream packed) throws IOException {
             super(unpack(name, packed));
             this.name = name;
         }
@@ -124,10 +124,10 @@ public final class LineSource implements Closeable {
         }
     }
 
-    private static final class Counting extends FilterInputStream {
+    private static final class CountingStream extends FilterInputStream {
         private long count;
 
-        Counting(InputStream in) {
+        CountingStream(InputStream in) {
             super(in);
         }
 

@@ -3,10 +3,10 @@ package io.blockdb.rows;
 import io.blockdb.base.TableName;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.Locale;
@@ -193,8 +193,8 @@ final class OperationFields {
                 number,
                 delete,
                 table == null ? defaultTable : table,
-                Limits.key(decode("key", writtenKey)),
-                writtenValue == null ? new byte[0] : Limits.value(decode("value", writtenValue)),
+                WriteLimits.key(decode("key", writtenKey)),
+                writtenValue == null ? new byte[0] : WriteLimits.value(decode("value", writtenValue)),
                 ttlSeconds == 0 ? expiresAt : TimeToLive.expiry(clock, ttlSeconds));
     }
 

@@ -15,7 +15,7 @@ public interface OperationInput extends Closeable {
      * Returns what the line describes.
      *
      * @throws io.blockdb.text.UsageException if the line is malformed or cannot be written
-     * @throws UndecidedException if a cell can mean two things
+     * @throws AmbiguousCellException if a cell can mean two things
      */
     InputLine read() throws IOException;
 

@@ -1,6 +1,6 @@
 package io.blockdb.rows;
 
-import io.blockdb.rows.Totals.Look;
+import io.blockdb.rows.FooterDetector.RowKind;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rows after the header of a CSV or TSV file. Blank rows, repeated headers, totals and footers become an
- * {@link OtherLine}.
+ * {@link SkippedLine}.
  *
  * <p>Only the end of the input shows which rows are the footer. So rows that may belong to it are held back, and a blank
  * row can overtake them.
@@ -42,9 +42,10 @@ final class RowOperations implements OperationInput {
      * @param content returns what the row describes, or throws why it cannot be written
      * @param text its beginning; empty if it cannot belong to the footer
      */
-    private record Row(long line, long offset, long linesEnded, Supplier<InputLine> content, Look look, String text) {
-        Row as(OtherLine.Kind kind, String reason) {
-            return new Row(line, offset, linesEnded, () -> new OtherLine(line, kind, reason), look, text);
+    private record Row(
+            long line, long offset, long linesEnded, Supplier<InputLine> content, RowKind look, String text) {
+        Row as(SkippedLine.Kind kind, String reason) {
+            return new Row(line, offset, linesEnded, () -> new SkippedLine(line, kind, reason), look, text);
         }
     }
 
@@ -52,7 +53,7 @@ final class RowOperations implements OperationInput {
     private final RowMapping mapping;
     private final byte[][] names;
     private final String separator;
-    private final @Nullable Totals totals;
+    private final @Nullable FooterDetector footerDetector;
     private final Footer footer;
 
     private final Queue<Row> held = new ArrayDeque<>();
@@ -62,10 +63,14 @@ final class RowOperations implements OperationInput {
 
     /**
      * @param rows the input, positioned at the first row after the header
-     * @param totals null if every row is a record
+     * @param footerDetector null if every row is a record
      */
     RowOperations(
-            DelimitedInput rows, TableSearch.Table table, RowMapping mapping, @Nullable Totals totals, Footer footer) {
+            DelimitedInput rows,
+            DialectDetector.Table table,
+            RowMapping mapping,
+            @Nullable FooterDetector footerDetector,
+            Footer footer) {
         this.rows = rows;
         this.mapping = mapping;
         this.names = table.header().names().stream()
@@ -73,7 +78,7 @@ final class RowOperations implements OperationInput {
                 .map(name -> name.getBytes(StandardCharsets.UTF_8))
                 .toArray(byte[][]::new);
         this.separator = Character.toString(table.dialect().separator());
-        this.totals = footer.rows == 0 ? null : totals;
+        this.footerDetector = footer.rows == 0 ? null : footerDetector;
         this.footer = footer;
     }
 
@@ -103,19 +108,21 @@ final class RowOperations implements OperationInput {
             skip("it repeats the header");
             return;
         }
-        Look look = totals == null ? Look.RECORD : totals.look(rows, footer.rows < 0 && !held.isEmpty());
-        int toHold = footer.rows >= 0 ? footer.rows : look == Look.RECORD ? 0 : FOOTER_MAX;
+        RowKind look = footerDetector == null
+                ? RowKind.RECORD
+                : footerDetector.classify(rows, footer.rows < 0 && !held.isEmpty());
+        int toHold = footer.rows >= 0 ? footer.rows : look == RowKind.RECORD ? 0 : FOOTER_MAX;
         String text = toHold == 0 ? "" : Cells.shown(String.join(separator, Cells.of(rows)));
         held.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), content(), look, text));
         while (held.size() > toHold) {
             Row row = held.remove();
-            ready.add(row.look == Look.TOTAL ? leftOut(row, "a total") : row);
+            ready.add(row.look == RowKind.TOTAL ? leftOut(row, "a total") : row);
         }
     }
 
     private void skip(String reason) {
-        OtherLine line = OtherLine.skipped(rows.line(), reason);
-        ready.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), () -> line, Look.RECORD, ""));
+        SkippedLine line = SkippedLine.skipped(rows.line(), reason);
+        ready.add(new Row(rows.line(), rows.offset(), rows.linesEnded(), () -> line, RowKind.RECORD, ""));
     }
 
     /** The rows that are still held back are the footer. */
@@ -126,9 +133,9 @@ final class RowOperations implements OperationInput {
 
     private Row leftOut(Row row, String what) {
         return footer.skip
-                ? row.as(OtherLine.Kind.FOOTER, row.text + " is " + what)
+                ? row.as(SkippedLine.Kind.FOOTER, row.text + " is " + what)
                 : row.as(
-                        OtherLine.Kind.DOUBTFUL,
+                        SkippedLine.Kind.DOUBTFUL,
                         row.text + " looks like " + what
                                 + ": --skip-footer leaves it out, and --skip-footer 0 treats it as a record");
     }
@@ -142,7 +149,7 @@ final class RowOperations implements OperationInput {
             }
             InputLine line = mapping.map(rows);
             return () -> line;
-        } catch (UsageException | UndecidedException e) {
+        } catch (UsageException | AmbiguousCellException e) {
             return () -> {
                 throw e;
             };

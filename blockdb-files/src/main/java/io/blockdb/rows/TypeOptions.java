@@ -56,8 +56,8 @@ public record TypeOptions(
         byIndex.forEach((index, type) -> {
             if (type != ColumnType.TEXT) {
                 UnaryOperator<String> conversion = type == ColumnType.NUMBER
-                        ? new NumberCells(mark())::convert
-                        : new DateCells(dateFormat)::convert;
+                        ? new NumberCellConverter(mark())::convert
+                        : new DateCellConverter(dateFormat)::convert;
                 columns.add(new TypedColumn(index, header.names().get(index), type, conversion));
             }
         });
@@ -71,8 +71,8 @@ public record TypeOptions(
         return columns.isEmpty() ? "" : meaning + (decimalComma ? "comma " : "point ") + dateFormat;
     }
 
-    private NumberCells.@Nullable Mark mark() {
-        return decimalComma ? NumberCells.Mark.COMMA : decimalPoint ? NumberCells.Mark.POINT : null;
+    private NumberCellConverter.@Nullable Mark mark() {
+        return decimalComma ? NumberCellConverter.Mark.COMMA : decimalPoint ? NumberCellConverter.Mark.POINT : null;
     }
 
     private static String name(String given) {

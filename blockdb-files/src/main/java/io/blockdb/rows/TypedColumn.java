@@ -14,7 +14,7 @@ public record TypedColumn(int index, String name, ColumnType type, UnaryOperator
      * Converts the cell of this column. A blank cell gives an empty text.
      *
      * @throws UsageException if the cell does not fit the type
-     * @throws UndecidedException if it can mean two things
+     * @throws AmbiguousCellException if it can mean two things
      */
     String convert(DelimitedInput row) {
         String cell = Cells.plain(String.valueOf(row.text(index)));
@@ -22,8 +22,8 @@ public record TypedColumn(int index, String name, ColumnType type, UnaryOperator
             return cell.isEmpty() ? cell : conversion.apply(cell);
         } catch (UsageException e) {
             throw new UsageException("column '" + name + "': " + e.getMessage());
-        } catch (UndecidedException e) {
-            throw new UndecidedException("column '" + name + "': " + e.getMessage());
+        } catch (AmbiguousCellException e) {
+            throw new AmbiguousCellException("column '" + name + "': " + e.getMessage());
         }
     }
 

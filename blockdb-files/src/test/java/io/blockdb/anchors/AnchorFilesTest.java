@@ -23,29 +23,30 @@ class AnchorFilesTest {
     private static final LedgerId LEDGER = LedgerId.parse("0123456789abcdef0123456789abcdef");
     private static final Path ROOT = Path.of("/db");
 
-    private static final List<Anchored> SENT = List.of(
-            accepted(1, Acceptance.Kind.STAMP, 0),
-            accepted(1, Acceptance.Kind.BUCKET, 0),
-            accepted(2, Acceptance.Kind.STAMP, 59),
-            accepted(3, Acceptance.Kind.STAMP, 60),
-            accepted(4, Acceptance.Kind.STAMP, 61));
+    private static final List<AnchoredCheckpoint> SENT = List.of(
+            accepted(1, AnchorAcceptance.Kind.STAMP, 0),
+            accepted(1, AnchorAcceptance.Kind.BUCKET, 0),
+            accepted(2, AnchorAcceptance.Kind.STAMP, 59),
+            accepted(3, AnchorAcceptance.Kind.STAMP, 60),
+            accepted(4, AnchorAcceptance.Kind.STAMP, 61));
 
-    private static Anchored accepted(long size, Acceptance.Kind kind, long minute) {
+    private static AnchoredCheckpoint accepted(long size, AnchorAcceptance.Kind kind, long minute) {
         Checkpoint checkpoint =
                 Checkpoint.sign(new Origin("t", LEDGER), size, Hash.ZERO, List.of(SigningKey.of(new byte[32])));
         long time = TimeUnit.MINUTES.toMicros(minute);
-        return new Anchored(checkpoint, List.of(new Acceptance(kind, kind.toString(), "0".repeat(16), time, "AAAA")));
+        return new AnchoredCheckpoint(
+                checkpoint, List.of(new AnchorAcceptance(kind, kind.toString(), "0".repeat(16), time, "AAAA")));
     }
 
-    private static List<Long> sizes(List<Anchored> records) {
-        return records.stream().map(Anchored::size).toList();
+    private static List<Long> sizes(List<AnchoredCheckpoint> records) {
+        return records.stream().map(AnchoredCheckpoint::size).toList();
     }
 
     @Test
     void theNewestOfEachAnchorAndTheFirstStampOfEachHourStay() throws IOException {
         AnchorFiles files = new AnchorFiles(new MemoryFileSystem(), ROOT, LEDGER);
-        for (Anchored each : SENT) {
-            List<Anchored> returned = files.add(each);
+        for (AnchoredCheckpoint each : SENT) {
+            List<AnchoredCheckpoint> returned = files.add(each);
             assertEquals(files.newest(), returned);
         }
         assertEquals(List.of(4L, 1L), sizes(files.newest()));
@@ -75,7 +76,7 @@ class AnchorFilesTest {
             crashed = disk.crashed();
             for (MemoryFileSystem.UnsyncedPolicy unsynced : MemoryFileSystem.UnsyncedPolicy.values()) {
                 AnchorFiles after = new AnchorFiles(disk.crashClone(unsynced, random), ROOT, LEDGER);
-                for (Anchored each : SENT.subList(added, SENT.size())) {
+                for (AnchoredCheckpoint each : SENT.subList(added, SENT.size())) {
                     after.add(each);
                 }
                 assertEquals(
@@ -93,10 +94,10 @@ class AnchorFilesTest {
     @Test
     void aTextThatIsCutOffIsRefused() throws MalformedException {
         String text = SENT.get(0).text();
-        assertEquals(SENT.get(0), Anchored.parse(text));
+        assertEquals(SENT.get(0), AnchoredCheckpoint.parse(text));
         for (int length = 0; length < text.length(); length++) {
             String cut = text.substring(0, length);
-            assertThrows(MalformedException.class, () -> Anchored.parse(cut));
+            assertThrows(MalformedException.class, () -> AnchoredCheckpoint.parse(cut));
         }
     }
 }

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.anchors.Acceptance;
-import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.AnchorAcceptance;
+import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What an evidence file has, and that the checkers in Java and JavaScript refuse the same changes. */
 class EvidenceTest {
     private static final TableName TABLE = TableName.of("pay");
-    private static final Selection MARCH = new Selection(TABLE, false, bytes("03/"));
+    private static final EvidenceSelection MARCH = new EvidenceSelection(TABLE, false, bytes("03/"));
     private static final String MARKUP = "</script><!--<script>\u202e\ud83d\ude00";
     private static final byte[] BINARY = {0, -1, '<'};
     private static final EvidencePage PAGE = EvidencePage.current();
@@ -53,7 +53,7 @@ class EvidenceTest {
     private Path temp;
 
     private BlockDb db;
-    private List<Anchored> anchors;
+    private List<AnchoredCheckpoint> anchors;
 
     private static byte[] bytes(String text) {
         return text.getBytes(UTF_8);
@@ -65,8 +65,8 @@ class EvidenceTest {
         db.createTable(TABLE, TablePolicy.VERSIONED, true);
         db.put(TABLE, bytes("02/1"), bytes("february"));
         db.put(TABLE, bytes("03/1"), bytes("120 EUR"));
-        Acceptance accepted = new Acceptance(Acceptance.Kind.BUCKET, "bucket", "0".repeat(16), 1, "");
-        anchors = List.of(new Anchored(db.checkpoint(), List.of(accepted)));
+        AnchorAcceptance accepted = new AnchorAcceptance(AnchorAcceptance.Kind.BUCKET, "bucket", "0".repeat(16), 1, "");
+        anchors = List.of(new AnchoredCheckpoint(db.checkpoint(), List.of(accepted)));
         db.put(TABLE, bytes("03/1"), bytes("210 EUR"));
         db.put(TABLE, bytes("03/2" + MARKUP), bytes(MARKUP));
         db.put(TABLE, bytes("03/3"), BINARY);
@@ -81,13 +81,15 @@ class EvidenceTest {
         db.close();
     }
 
-    private String data(Selection selection, Sight sight, Checkpoint head, int bytesMax) throws IOException {
-        EvidenceWriter writer = new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, selection, sight, bytesMax);
+    private String data(EvidenceSelection selection, EvidenceRights rights, Checkpoint head, int bytesMax)
+            throws IOException {
+        EvidenceWriter writer =
+                new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, selection, rights, bytesMax);
         return new String(writer.write(head, anchors, PAGE.hash(), 1), UTF_8);
     }
 
-    private String data(Selection selection, Sight sight) throws IOException {
-        return data(selection, sight, db.checkpoint(), EvidenceWriter.BYTES_MAX);
+    private String data(EvidenceSelection selection, EvidenceRights rights) throws IOException {
+        return data(selection, rights, db.checkpoint(), EvidenceWriter.BYTES_MAX);
     }
 
     private static String file(String data) {
@@ -101,7 +103,7 @@ class EvidenceTest {
 
     @Test
     void hasEveryRevisionOfItsRecordsAndNoOther() throws Exception {
-        String data = data(MARCH, Sight.EVERYTHING);
+        String data = data(MARCH, EvidenceRights.EVERYTHING);
         Evidence evidence = check(data);
         List<Evidence.Revision> found = evidence.revisions();
         assertEquals(
@@ -123,22 +125,23 @@ class EvidenceTest {
         db.put(TABLE, bytes("03/10"), bytes("another record"));
         assertEquals(
                 2,
-                check(data(new Selection(TABLE, true, bytes("03/1")), Sight.EVERYTHING))
+                check(data(new EvidenceSelection(TABLE, true, bytes("03/1")), EvidenceRights.EVERYTHING))
                         .revisions()
                         .size());
-        assertThrows(IllegalArgumentException.class, () -> new Selection(TableName.of("_keys"), false, bytes("")));
+        assertThrows(
+                IllegalArgumentException.class, () -> new EvidenceSelection(TableName.of("_keys"), false, bytes("")));
     }
 
     @Test
     void showsOnlyWhatItsMakerMaySee() throws Exception {
         db.provedTables().set(TABLE, true, "");
-        String audited = data(MARCH, new Sight(false, true, ""));
+        String audited = data(MARCH, new EvidenceRights(false, true, ""));
         assertFalse(audited.contains("EUR"));
         assertFalse(audited.contains("MjEwIEVVUg"), "the value in base64");
         assertTrue(check(audited).revisions().stream()
                 .allMatch(each -> each.entry().value() == null));
         assertNotNull(check(audited).revisions().get(5).erasure());
-        assertFalse(data(MARCH, new Sight(true, false, "")).contains("_erasures"));
+        assertFalse(data(MARCH, new EvidenceRights(true, false, "")).contains("_erasures"));
     }
 
     @Test
@@ -152,8 +155,8 @@ class EvidenceTest {
         Checkpoint head = db.checkpoint();
         db.put(TABLE, bytes("05/0"), bytes("too late"));
         db.rotateKey();
-        Selection may = new Selection(TABLE, false, bytes("05/"));
-        String data = data(may, Sight.EVERYTHING, head, EvidenceWriter.BYTES_MAX);
+        EvidenceSelection may = new EvidenceSelection(TABLE, false, bytes("05/"));
+        String data = data(may, EvidenceRights.EVERYTHING, head, EvidenceWriter.BYTES_MAX);
         assertEquals(
                 2, data.lines().filter(line -> line.startsWith("{\"state\"")).count());
         assertEquals(1002, check(data).revisions().size());
@@ -161,7 +164,7 @@ class EvidenceTest {
         assertEquals(db.keys().get(1).key(), check(data).parts().get(0).sealedBy());
         for (int bytesMax : new int[] {1000, data.length() - 1}) {
             StoreException refused =
-                    assertThrows(StoreException.class, () -> data(may, Sight.EVERYTHING, head, bytesMax));
+                    assertThrows(StoreException.class, () -> data(may, EvidenceRights.EVERYTHING, head, bytesMax));
             assertEquals(ErrorCode.TOO_LARGE, refused.code());
         }
     }
@@ -170,14 +173,14 @@ class EvidenceTest {
     private String resealed(String data, UnaryOperator<String> change) throws Exception {
         String lines = change.apply(data.substring(0, data.indexOf("{\"seal\"")));
         Checkpoint head = check(data).parts().get(0).beginning().head();
-        String seal =
-                db.seal(head, Hash.of(Lines.sha256().digest(bytes(lines)))).note();
+        String seal = db.seal(head, Hash.of(EvidenceLineBuffer.sha256().digest(bytes(lines))))
+                .note();
         return lines + "{\"seal\":\"" + seal.replace("\n", "\\n").replace("\u2014", "\\u2014") + "\"}\n";
     }
 
     private int verdict(String file) throws IOException {
         try {
-            EvidencePage.Opened opened = EvidencePage.open(bytes(file));
+            EvidencePage.ParsedPage opened = EvidencePage.open(bytes(file));
             return check(opened.data()).parts().get(0).beginning().page().equals(opened.page()) ? 0 : 1;
         } catch (ProofException e) {
             return 1;
@@ -188,9 +191,9 @@ class EvidenceTest {
 
     /** Files and their exit codes. */
     private Map<String, Integer> cases(Random random) throws Exception {
-        String unproved = data(MARCH, Sight.EVERYTHING);
+        String unproved = data(MARCH, EvidenceRights.EVERYTHING);
         db.provedTables().set(TABLE, true, "");
-        String proved = data(MARCH, Sight.EVERYTHING);
+        String proved = data(MARCH, EvidenceRights.EVERYTHING);
         Map<String, Integer> cases = new LinkedHashMap<>();
         for (String data : List.of(unproved, proved)) {
             cases.put(file(data), 0);

@@ -36,42 +36,42 @@ public final class TimeStamp {
     private final Instant time;
     private final @Nullable BigInteger nonce;
     private final List<X509Certificate> certificates = new ArrayList<>();
-    private final StampSigner signer;
+    private final TimeStampSignerInfo signer;
 
-    private TimeStamp(Der signedData) throws MalformedException {
-        signedData.next(Der.INTEGER);
-        signedData.next(Der.SET);
-        Der wrapped = signedData.next(Der.SEQUENCE);
-        if (!wrapped.oid().equals(StampSigner.TST_INFO)) {
+    private TimeStamp(DerValue signedData) throws MalformedException {
+        signedData.next(DerValue.INTEGER);
+        signedData.next(DerValue.SET);
+        DerValue wrapped = signedData.next(DerValue.SEQUENCE);
+        if (!wrapped.oid().equals(TimeStampSignerInfo.TST_INFO)) {
             throw new MalformedException("its content is not a time stamp");
         }
-        content = wrapped.next(Der.FIELD).next(Der.OCTETS).content();
-        if (signedData.at(Der.FIELD)) {
+        content = wrapped.next(DerValue.FIELD).next(DerValue.OCTETS).content();
+        if (signedData.at(DerValue.FIELD)) {
             readCertificates(signedData.next());
         }
-        signedData.skip(Der.FIELD + 1);
-        Der signers = signedData.next(Der.SET);
-        signer = new StampSigner(signers.next(Der.SEQUENCE));
+        signedData.skip(DerValue.FIELD + 1);
+        DerValue signers = signedData.next(DerValue.SET);
+        signer = new TimeStampSignerInfo(signers.next(DerValue.SEQUENCE));
         signers.end();
         signedData.end();
 
-        Der info = Der.sequence(content);
+        DerValue info = DerValue.sequence(content);
         if (!info.integer().equals(BigInteger.ONE)) {
             throw new MalformedException("its version is not 1");
         }
-        info.next(Der.OID);
-        Der hashed = info.next(Der.SEQUENCE);
-        if (!hashed.next(Der.SEQUENCE).oid().equals(StampSigner.SHA_256)) {
+        info.next(DerValue.OID);
+        DerValue hashed = info.next(DerValue.SEQUENCE);
+        if (!hashed.next(DerValue.SEQUENCE).oid().equals(TimeStampSignerInfo.SHA_256)) {
             throw new MalformedException("what it stamps is not a hash of SHA-256");
         }
-        imprint = hashed.next(Der.OCTETS).content();
-        info.next(Der.INTEGER);
-        time = parseTime(new String(info.next(Der.TIME).content(), StandardCharsets.US_ASCII));
-        info.skip(Der.SEQUENCE);
-        info.skip(Der.BOOLEAN);
-        nonce = info.at(Der.INTEGER) ? info.integer() : null;
-        info.skip(Der.FIELD);
-        if (info.at(Der.FIELD + 1)) {
+        imprint = hashed.next(DerValue.OCTETS).content();
+        info.next(DerValue.INTEGER);
+        time = parseTime(new String(info.next(DerValue.TIME).content(), StandardCharsets.US_ASCII));
+        info.skip(DerValue.SEQUENCE);
+        info.skip(DerValue.BOOLEAN);
+        nonce = info.at(DerValue.INTEGER) ? info.integer() : null;
+        info.skip(DerValue.FIELD);
+        if (info.at(DerValue.FIELD + 1)) {
             refuseCritical(info.next());
         }
         info.end();
@@ -79,14 +79,16 @@ public final class TimeStamp {
 
     /** The request for a stamp of a checkpoint. It asks for the authority's certificate. */
     public static byte[] request(Checkpoint checkpoint, long nonce) {
-        byte[] algorithm = Der.encode(
-                Der.SEQUENCE, Der.encode(Der.OID, HexFormat.of().parseHex(StampSigner.SHA_256)), Der.encode(Der.NULL));
-        return Der.encode(
-                Der.SEQUENCE,
-                Der.encode(Der.INTEGER, new byte[] {1}),
-                Der.encode(Der.SEQUENCE, algorithm, Der.encode(Der.OCTETS, imprint(checkpoint))),
-                Der.encode(Der.INTEGER, BigInteger.valueOf(nonce).toByteArray()),
-                Der.encode(Der.BOOLEAN, new byte[] {-1}));
+        byte[] algorithm = DerValue.encode(
+                DerValue.SEQUENCE,
+                DerValue.encode(DerValue.OID, HexFormat.of().parseHex(TimeStampSignerInfo.SHA_256)),
+                DerValue.encode(DerValue.NULL));
+        return DerValue.encode(
+                DerValue.SEQUENCE,
+                DerValue.encode(DerValue.INTEGER, new byte[] {1}),
+                DerValue.encode(DerValue.SEQUENCE, algorithm, DerValue.encode(DerValue.OCTETS, imprint(checkpoint))),
+                DerValue.encode(DerValue.INTEGER, BigInteger.valueOf(nonce).toByteArray()),
+                DerValue.encode(DerValue.BOOLEAN, new byte[] {-1}));
     }
 
     /**
@@ -99,25 +101,25 @@ public final class TimeStamp {
             if (response.length > LENGTH_MAX) {
                 throw new MalformedException("it has " + response.length + " bytes, at most 64 KB are allowed");
             }
-            Der all = Der.sequence(response);
-            BigInteger status = all.next(Der.SEQUENCE).integer();
+            DerValue all = DerValue.sequence(response);
+            BigInteger status = all.next(DerValue.SEQUENCE).integer();
             if (!status.equals(BigInteger.ZERO) && !status.equals(BigInteger.ONE)) {
                 throw new MalformedException("the authority has refused, with status " + status.intValue());
             }
-            Der token = all.next(Der.SEQUENCE);
+            DerValue token = all.next(DerValue.SEQUENCE);
             all.end();
             if (!token.oid().equals(SIGNED_DATA)) {
                 throw new MalformedException("it is not signed data");
             }
-            return new TimeStamp(token.next(Der.FIELD).next(Der.SEQUENCE));
+            return new TimeStamp(token.next(DerValue.FIELD).next(DerValue.SEQUENCE));
         } catch (MalformedException e) {
             throw new MalformedException("time stamp: " + e.getMessage());
         }
     }
 
-    private void readCertificates(Der list) throws MalformedException {
+    private void readCertificates(DerValue list) throws MalformedException {
         while (list.hasNext()) {
-            boolean usual = list.at(Der.SEQUENCE);
+            boolean usual = list.at(DerValue.SEQUENCE);
             byte[] encoded = list.next().encoded();
             try {
                 if (usual) {
@@ -130,11 +132,11 @@ public final class TimeStamp {
         }
     }
 
-    private static void refuseCritical(Der extensions) throws MalformedException {
+    private static void refuseCritical(DerValue extensions) throws MalformedException {
         while (extensions.hasNext()) {
-            Der extension = extensions.next(Der.SEQUENCE);
-            extension.next(Der.OID);
-            if (extension.at(Der.BOOLEAN)) {
+            DerValue extension = extensions.next(DerValue.SEQUENCE);
+            extension.next(DerValue.OID);
+            if (extension.at(DerValue.BOOLEAN)) {
                 throw new MalformedException("it has a critical extension, and this program knows none");
             }
         }

@@ -154,14 +154,14 @@ class TimeStampTest {
     }
 
     private static byte[] content(byte[] reply) throws MalformedException {
-        Der response = Der.sequence(reply);
+        DerValue response = DerValue.sequence(reply);
         response.next();
-        Der token = response.next();
+        DerValue token = response.next();
         token.next();
-        Der data = token.next().next();
+        DerValue data = token.next().next();
         data.next();
         data.next();
-        Der wrapped = data.next();
+        DerValue wrapped = data.next();
         wrapped.next();
         return wrapped.next().next().content();
     }

@@ -1,7 +1,7 @@
 package io.blockdb.raft;
 
-import io.blockdb.raft.MemberService.Submitted;
-import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.MemberService.SubmitOutcome;
+import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.log.GroupIds;
 import java.io.IOException;
 import java.util.List;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Ratis over gRPC with these changes:
  *
  * <ul>
- *   <li>A follower that keeps up gets its entries through a {@link Lane}.
+ *   <li>A follower that keeps up gets its entries through a {@link DirectAppender}.
  *   <li>A follower that the majority does not need, and whose clients wait for nothing, gets entries at most every 10 ms. It then
  *       syncs once for many. If it overtakes another follower, the two change their parts.
  *   <li>The leader announces a commit at once to a follower whose client waits for it, and to the others within about 20 ms. Ratis
@@ -67,22 +67,22 @@ public final class CommitPushRpc implements RpcType {
                         server,
                         state,
                         follower,
-                        parameters.getNonNull(Demands.CHANNELS, Channels.class),
+                        parameters.getNonNull(AwaitedCommitsByShard.CHANNELS, MemberChannels.class),
                         parameters
-                                .getNonNull(Demands.KEY, Demands.class)
+                                .getNonNull(AwaitedCommitsByShard.KEY, AwaitedCommitsByShard.class)
                                 .of(GroupIds.shardOf(server.getMemberId().getGroupId())));
             }
         };
     }
 
     /** Which commits the clients of followers wait for. Announcing each commit would double the number of messages. */
-    static final class Demand {
+    static final class AwaitedCommits {
         private final List<Appender> appenders = new CopyOnWriteArrayList<>();
 
         /** Submits the proposal of a follower, which then gets the entry and its commit without delay. */
-        Submitted whileProposing(String follower, Supplier<Submitted> submit) {
+        SubmitOutcome whileProposing(String follower, Supplier<SubmitOutcome> submit) {
             forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex()));
-            Submitted submitted = submit.get();
+            SubmitOutcome submitted = submit.get();
             // Another entry may have come between.
             forEach(follower, appender -> appender.await(appender.getRaftLog().getNextIndex() - 1));
             return submitted;
@@ -110,31 +110,31 @@ public final class CommitPushRpc implements RpcType {
     }
 
     /** The demand of each shard. */
-    static final class Demands {
+    static final class AwaitedCommitsByShard {
         private static final String KEY = "blockdb.demands";
         private static final String CHANNELS = "blockdb.channels";
 
-        private final Map<Integer, Demand> byShard = new ConcurrentHashMap<>();
+        private final Map<Integer, AwaitedCommits> byShard = new ConcurrentHashMap<>();
 
-        Demand of(int shard) {
-            return byShard.computeIfAbsent(shard, unused -> new Demand());
+        AwaitedCommits of(int shard) {
+            return byShard.computeIfAbsent(shard, unused -> new AwaitedCommits());
         }
 
         /** Parameters for a server of Ratis that follows these demands. */
-        Parameters asParameters(Channels channels) {
+        Parameters asParameters(MemberChannels channels) {
             Parameters parameters = new Parameters();
-            parameters.put(KEY, this, Demands.class);
-            parameters.put(CHANNELS, channels, Channels.class);
+            parameters.put(KEY, this, AwaitedCommitsByShard.class);
+            parameters.put(CHANNELS, channels, MemberChannels.class);
             return parameters;
         }
     }
 
     /** A signal that is kept until the thread waits. */
-    private static final class KeptSignal extends AwaitForSignal {
+    private static final class LatchedSignal extends AwaitForSignal {
 
         private final BlockingQueue<Boolean> signals = new ArrayBlockingQueue<>(1);
 
-        KeptSignal() {
+        LatchedSignal() {
             super("appender");
         }
 
@@ -155,9 +155,9 @@ public final class CommitPushRpc implements RpcType {
         private static final long SPARE_MILLIS = 10;
         private static final long FETCHING_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-        private final KeptSignal signal = new KeptSignal();
-        private final Demand demand;
-        private final Lane lane;
+        private final LatchedSignal signal = new LatchedSignal();
+        private final AwaitedCommits awaitedCommits;
+        private final DirectAppender directAppender;
 
         /** Whether the follower was last asked to fetch blocks. Only the sending thread uses it. */
         private boolean fetching;
@@ -177,11 +177,11 @@ public final class CommitPushRpc implements RpcType {
                 RaftServer.Division server,
                 LeaderState state,
                 FollowerInfo follower,
-                Channels channels,
-                Demand demand) {
+                MemberChannels channels,
+                AwaitedCommits awaitedCommits) {
             super(server, state, follower);
-            this.demand = demand;
-            this.lane = new Lane(this, channels);
+            this.awaitedCommits = awaitedCommits;
+            this.directAppender = new DirectAppender(this, channels);
             heartbeatMillis =
                     Long.parseLong(server.getRaftServer().getProperties().get(RaftSettings.HEARTBEAT));
         }
@@ -218,7 +218,7 @@ public final class CommitPushRpc implements RpcType {
             }
             int others = 0;
             int before = 0;
-            for (Appender other : demand.appenders) {
+            for (Appender other : awaitedCommits.appenders) {
                 if (other != this) {
                     others++;
                     before += other.goesBefore(getFollower()) ? 1 : 0;
@@ -237,26 +237,26 @@ public final class CommitPushRpc implements RpcType {
         }
 
         /** Sends what is due through the lane, if that is free. */
-        private void useLane() {
+        private void useDirectAppender() {
             boolean entries = super.hasAppendEntries() && !isSpare();
             if (entries || owesCommit()) {
-                announced.accumulateAndGet(lane.send(entries), Math::max);
+                announced.accumulateAndGet(directAppender.send(entries), Math::max);
             }
         }
 
         @Override
         public boolean hasAppendEntries() {
-            return super.hasAppendEntries() && !lane.isInCharge();
+            return super.hasAppendEntries() && !directAppender.isActive();
         }
 
         @Override
         public void run() throws IOException {
-            demand.appenders.add(this);
+            awaitedCommits.appenders.add(this);
             try {
                 super.run();
             } finally {
-                demand.appenders.remove(this);
-                lane.close("the appender has stopped");
+                awaitedCommits.appenders.remove(this);
+                directAppender.close("the appender has stopped");
             }
         }
 
@@ -271,7 +271,7 @@ public final class CommitPushRpc implements RpcType {
             if (hasPendingDataRequests() || !isRunning()) {
                 return;
             }
-            useLane();
+            useDirectAppender();
             if ((resting && isBehind()) || shouldSendAppendEntries()) {
                 resting = false;
                 signal.signal();
@@ -280,7 +280,7 @@ public final class CommitPushRpc implements RpcType {
 
         /** Whether something becomes due soon: entries that the lane holds back, or the announcement of a commit. */
         private boolean isBehind() {
-            long next = lane.isInCharge()
+            long next = directAppender.isActive()
                     ? getRaftLog().getNextIndex()
                     : getFollower().getNextIndex();
             return announced.get() < next - 1;
@@ -289,8 +289,8 @@ public final class CommitPushRpc implements RpcType {
         /** The sending thread calls this before each sleep. */
         @Override
         public long getWaitTimeMs() {
-            lane.upkeep();
-            useLane();
+            directAppender.tick();
+            useDirectAppender();
             long wait = super.getWaitTimeMs();
             resting = true;
             if (!isBehind()) {
@@ -316,7 +316,7 @@ public final class CommitPushRpc implements RpcType {
 
         @Override
         public long getHeartbeatWaitTimeMs() {
-            if (owesCommit() && !super.hasAppendEntries() && !lane.isInCharge()) {
+            if (owesCommit() && !super.hasAppendEntries() && !directAppender.isActive()) {
                 return 0;
             }
             long silence = Math.min(
@@ -338,7 +338,7 @@ public final class CommitPushRpc implements RpcType {
             if (getLeaderState().isFollowerBootstrapping(getFollower())) {
                 getLeaderState().onFollowerSuccessAppendEntries(getFollower());
             }
-            boolean empty = heartbeat || !lane.leaveToRatis();
+            boolean empty = heartbeat || !directAppender.fallBackToRatis();
             if (empty && getHeartbeatWaitTimeMs() > 0) {
                 return null;
             }

@@ -16,9 +16,9 @@ import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.GroupIds;
 import io.blockdb.raft.log.LedgerSnapshot;
 import io.blockdb.raft.log.LogFiles;
-import io.blockdb.raft.log.Positions;
 import io.blockdb.raft.log.ProposalCodec;
-import io.blockdb.raft.log.ProposalHead;
+import io.blockdb.raft.log.ProposalHeader;
+import io.blockdb.raft.log.RaftPositions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -89,7 +89,7 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** Gets the results of entries. Called from the updater thread, so it must not block. */
     interface Listener {
         /** A proposal was applied; null: it was void, because it was made for another term. */
-        void applied(ProposalHead proposal, @Nullable Applied applied);
+        void applied(ProposalHeader proposal, @Nullable Applied applied);
 
         /** The log was applied up to an entry. No entry of an earlier term follows. */
         void reached(long term, long index);
@@ -111,7 +111,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         /** An entry can never be applied, or the Raft log cannot be written: this member has left its group. */
         void failed(Throwable cause);
 
-        /** The leader's log does not reach back to what this member needs next: see {@link Refill}. */
+        /** The leader's log does not reach back to what this member needs next: see {@link SnapshotInstaller}. */
         void needsBlocks(String leaderAddress);
     }
 
@@ -199,7 +199,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         RaftGroupId id = group();
         AppliedPoint recorded = AppliedPoint.read(directory, id);
         LedgerPoint head = engine.head();
-        TermIndex ofHead = head == null ? null : Positions.termIndex(group(), head.position());
+        TermIndex ofHead = head == null ? null : RaftPositions.termIndex(group(), head.position());
         if (recorded != null && (head == null || head.blocks() < recorded.blocks())) {
             throw new IOException("the ledger has " + (head == null ? 0 : head.blocks()) + " blocks, but "
                     + recorded.blocks() + " were applied: blocks were lost. Restore this member from a backup, or"
@@ -239,13 +239,13 @@ final class LedgerStateMachine extends BaseStateMachine {
     // ---- Proposals
 
     /** A proposal that is read and hashed while it is on its way to a majority. */
-    private final class Decoded {
-        final ProposalHead head;
+    private final class DecodedProposal {
+        final ProposalHeader head;
         final CompletableFuture<List<Batch>> batches;
 
-        Decoded(byte[] bytes) throws IOException {
+        DecodedProposal(byte[] bytes) throws IOException {
             ByteReader in = new ByteReader("Raft log", 0, bytes, 0, bytes.length);
-            head = ProposalHead.read(in);
+            head = ProposalHeader.read(in);
 
             batches = CompletableFuture.supplyAsync(
                     () -> {
@@ -262,15 +262,15 @@ final class LedgerStateMachine extends BaseStateMachine {
     /** On the leader, before the entry is appended: adds the leader's time and newest block. */
     @Override
     public TransactionContext startTransaction(RaftClientRequest request) throws IOException {
-        byte[] proposal = ((Submission) request.getMessage()).take();
+        byte[] proposal = ((ProposalMessage) request.getMessage()).take();
         LedgerPoint head = engine.head();
-        ProposalHead.complete(
+        ProposalHeader.complete(
                 proposal, clock.micros(), head == null ? 0 : head.blocks(), head == null ? Hash.ZERO : head.lastHash());
         return TransactionContext.newBuilder()
                 .setStateMachine(this)
                 .setClientRequest(request)
                 .setLogData(UnsafeByteOperations.unsafeWrap(proposal))
-                .setStateMachineContext(new Decoded(proposal))
+                .setStateMachineContext(new DecodedProposal(proposal))
                 .build();
     }
 
@@ -288,7 +288,8 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     private Object decoded(LogEntryProto entry) {
         try {
-            return new Decoded(entry.getStateMachineLogEntry().getLogData().toByteArray());
+            return new DecodedProposal(
+                    entry.getStateMachineLogEntry().getLogData().toByteArray());
         } catch (IOException e) {
             return e;
         }
@@ -303,7 +304,7 @@ final class LedgerStateMachine extends BaseStateMachine {
             if (decoded instanceof IOException e) {
                 throw e;
             }
-            applyWhenPossible((Decoded) decoded, entry);
+            applyWhenPossible((DecodedProposal) decoded, entry);
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("entry {} of the Raft log cannot be applied; this member leaves its group", entry.getIndex(), e);
             listener.failed(e);
@@ -317,9 +318,9 @@ final class LedgerStateMachine extends BaseStateMachine {
     }
 
     /** Applies an entry, and waits while this machine cannot store it. Tells the listener the result. */
-    private void applyWhenPossible(Decoded proposal, LogEntryProto entry) throws IOException {
+    private void applyWhenPossible(DecodedProposal proposal, LogEntryProto entry) throws IOException {
         List<Batch> batches = proposal.head.term() == entry.getTerm() ? batches(proposal) : null;
-        Position position = Positions.of(group(), entry.getTerm(), entry.getIndex());
+        Position position = RaftPositions.of(group(), entry.getTerm(), entry.getIndex());
         long arrivedBefore = arrivedBytes.get();
         for (; ; ) {
             try {
@@ -359,7 +360,7 @@ final class LedgerStateMachine extends BaseStateMachine {
         return awaitsBlocks || abandoned;
     }
 
-    private static List<Batch> batches(Decoded proposal) throws IOException {
+    private static List<Batch> batches(DecodedProposal proposal) throws IOException {
         try {
             return proposal.batches.join();
         } catch (CompletionException e) {
@@ -368,7 +369,7 @@ final class LedgerStateMachine extends BaseStateMachine {
     }
 
     @GuardedBy("lock")
-    private Applied apply(ProposalHead proposal, List<Batch> batches, Position position) throws IOException {
+    private Applied apply(ProposalHeader proposal, List<Batch> batches, Position position) throws IOException {
         compareWithLeader(proposal);
         if (batches.isEmpty()) {
             return new Applied(List.of(), null);
@@ -387,7 +388,7 @@ final class LedgerStateMachine extends BaseStateMachine {
      * the members find out while this one goes on.
      */
     @GuardedBy("lock")
-    private void compareWithLeader(ProposalHead proposal) {
+    private void compareWithLeader(ProposalHeader proposal) {
         Hash own = recent.get(proposal.blocks());
         if (own != null && !own.equals(proposal.lastHash())) {
             listener.differs();
@@ -409,7 +410,7 @@ final class LedgerStateMachine extends BaseStateMachine {
      */
     private long indexOfHead() {
         LedgerPoint head = engine.head();
-        TermIndex entry = head == null ? null : Positions.termIndex(group(), head.position());
+        TermIndex entry = head == null ? null : RaftPositions.termIndex(group(), head.position());
         return entry == null ? -1 : entry.getIndex();
     }
 
@@ -519,7 +520,7 @@ final class LedgerStateMachine extends BaseStateMachine {
 
     // ---- Catching up
 
-    /** The future never completes: {@link Refill} replaces this state machine. Until then Ratis takes no entries. */
+    /** The future never completes: {@link SnapshotInstaller} replaces this state machine. Until then Ratis takes no entries. */
     @Override
     public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(RoleInfoProto role, TermIndex firstInLog) {
         String leader = role.getFollowerInfo().getLeaderInfo().getId().getAddress();

@@ -10,7 +10,7 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.raft.calls.Calls;
-import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.placement.Holder;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Threading: any thread. Replicas come and go one at a time.
  */
-final class LocalReplicas implements Holder, RaftMember.Founder {
+final class LocalReplicas implements Holder, RaftMember.LedgerInitializer {
     private static final Logger LOG = LoggerFactory.getLogger(LocalReplicas.class);
     private static final long ANSWER_MILLIS = 5_000;
 
@@ -50,7 +50,7 @@ final class LocalReplicas implements Holder, RaftMember.Founder {
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final RaftHost host;
-    private final ShardFormation formation;
+    private final ShardBootstrap formation;
     private final Path root;
     private final Path deleted;
     private final Set<Integer> leaving = ConcurrentHashMap.newKeySet();
@@ -58,7 +58,7 @@ final class LocalReplicas implements Holder, RaftMember.Founder {
     private volatile boolean stopping;
 
     LocalReplicas(RaftHost host, Calls calls) {
-        this.formation = new ShardFormation(host, calls, this);
+        this.formation = new ShardBootstrap(host, calls, this);
         this.host = host;
         this.root = host.config.directory().resolve("shards");
         this.deleted = root.resolve("deleted");
@@ -110,7 +110,7 @@ final class LocalReplicas implements Holder, RaftMember.Founder {
     }
 
     @Override
-    public synchronized void found(RaftMember first) throws IOException {
+    public synchronized void initializeLedger(RaftMember first) throws IOException {
         requireRunning();
         if (first.openDatabase().shard().layout() == null) {
             first.whileClosed(closed -> createLedgers());
@@ -242,13 +242,13 @@ final class LocalReplicas implements Holder, RaftMember.Founder {
         if (host.member(shard) == null) {
             // A member without its votes must be removed before it joins under the same id.
             MemberInfo leader =
-                    MemberService.confirm(new Channels(host.channels, shard).to(leaderAddress), ANSWER_MILLIS);
+                    MemberService.confirm(new MemberChannels(host.channels, shard).to(leaderAddress), ANSWER_MILLIS);
             if (leader.lists(host.self().getId().toString())) {
                 throw stillMember(shard);
             }
             open(shard);
         }
-        require(shard).entrance().invite(leaderAddress);
+        require(shard).joiner().invite(leaderAddress);
     }
 
     @Override
@@ -306,10 +306,10 @@ final class LocalReplicas implements Holder, RaftMember.Founder {
 
     @Override
     public void handOver(int shard, String nodeId) throws IOException {
-        Group group = require(shard).group();
+        ReplicationGroup group = require(shard).group();
         RaftPeer next = group.find(nodeId);
         if (next != null && group.followers().contains(next) && !group.isLost(next)) {
-            group.handOver(next);
+            group.transferLeadership(next);
         }
     }
 

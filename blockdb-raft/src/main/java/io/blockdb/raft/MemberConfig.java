@@ -32,7 +32,7 @@ public record MemberConfig(
         String httpAddress,
         List<String> peers,
         boolean join,
-        MemberTimes times,
+        MemberTimeouts times,
         Path directory,
         Options options,
         @Nullable MemberCredentials credentials,
@@ -62,7 +62,7 @@ public record MemberConfig(
                 httpAddress,
                 peers,
                 join,
-                MemberTimes.of(electionTimeout),
+                MemberTimeouts.of(electionTimeout),
                 directory,
                 options,
                 null,
@@ -82,7 +82,7 @@ public record MemberConfig(
     }
 
     /** The same member with other times. */
-    public MemberConfig withTimes(MemberTimes value) {
+    public MemberConfig withTimes(MemberTimeouts value) {
         return new MemberConfig(
                 nodeId,
                 host,

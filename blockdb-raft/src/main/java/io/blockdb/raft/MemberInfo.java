@@ -9,7 +9,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.Engine;
 import io.blockdb.db.ShardLedger;
 import io.blockdb.raft.calls.Voter;
-import io.blockdb.raft.calls.Wire;
+import io.blockdb.raft.calls.WireCodec;
 import io.blockdb.raft.log.AppliedPoint;
 import io.blockdb.raft.log.FormerLog;
 import java.util.List;
@@ -68,7 +68,7 @@ record MemberInfo(
     private static final int VERSION = 1;
 
     /**
-     * A part of the message that older releases do not read. It is encoded by {@link Wire}, so it never changes.
+     * A part of the message that older releases do not read. It is encoded by {@link WireCodec}, so it never changes.
      *
      * @param peerId its id in Raft
      * @param problem why it does not serve or is not up to date; empty if it is well
@@ -97,7 +97,12 @@ record MemberInfo(
 
     /** What this member says now. */
     static MemberInfo of(
-            MemberConfig config, Group group, Engine engine, LogPurge purge, Details details, List<String> upgraded) {
+            MemberConfig config,
+            ReplicationGroup group,
+            Engine engine,
+            LogPurger purge,
+            Details details,
+            List<String> upgraded) {
         LedgerPoint head = engine.head();
         RaftServer.Division division = group.division();
         AppliedPoint erased = purge.erased();
@@ -165,7 +170,7 @@ record MemberInfo(
         out.i64(time);
         out.u8(holdsErased ? 1 : 0);
         out.i64(erasedBlocks);
-        Wire.write(out, Details.class, details);
+        WireCodec.write(out, Details.class, details);
         text(out, String.join(" ", upgraded));
         out.u8(level);
         return out.toBytes();
@@ -196,7 +201,7 @@ record MemberInfo(
                 in.i64(),
                 in.u8() != 0,
                 in.i64(),
-                in.remaining() > 0 && Wire.read(in, Details.class) instanceof Details details
+                in.remaining() > 0 && WireCodec.read(in, Details.class) instanceof Details details
                         ? details
                         : Details.UNKNOWN,
                 in.remaining() > 0 ? List.of(text(in).split(" ", -1)) : List.of(),

@@ -8,8 +8,8 @@ import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.raft.calls.Answers;
-import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.QuorumReplies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,9 +44,9 @@ final class MemberKeys {
     /** The servers of a new generation join one after the other. Each keeps its key if it comes within this time. */
     private static final long ABSENT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    private final Group group;
-    private final Channels channels;
-    private final Roster roster;
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
+    private final PeerDirectory peerDirectory;
     private final Supplier<BlockDb> database;
     private final KeyFiles files;
 
@@ -58,10 +58,15 @@ final class MemberKeys {
     /** Since when the node of a key has not been a member, by the id of the key. */
     private Map<String, Long> absentSince = Map.of();
 
-    MemberKeys(Group group, Channels channels, Roster roster, Supplier<BlockDb> database, KeyFiles files) {
+    MemberKeys(
+            ReplicationGroup group,
+            MemberChannels channels,
+            PeerDirectory peerDirectory,
+            Supplier<BlockDb> database,
+            KeyFiles files) {
         this.group = group;
         this.channels = channels;
-        this.roster = roster;
+        this.peerDirectory = peerDirectory;
         this.database = database;
         this.files = files;
     }
@@ -83,7 +88,7 @@ final class MemberKeys {
     }
 
     /** Takes the next steps. Called once a second while this member serves. */
-    synchronized void upkeep() {
+    synchronized void tick() {
         boolean reviews = System.nanoTime() - reviewedAt > REVIEW_NANOS;
         if (reviews) {
             reviewedAt = System.nanoTime();
@@ -103,7 +108,7 @@ final class MemberKeys {
             long height = database.get().addNodeKey();
             done = height < 0 || introduce(height);
             settled = done
-                    || roster.askAll().stream()
+                    || peerDirectory.fetchAll().stream()
                             .noneMatch(other -> other.details().canSign());
         } catch (OutcomeUnknownException | ReadOnlyException | RefusedException | IllegalStateException e) {
             report(String.valueOf(e.getMessage()));
@@ -126,14 +131,14 @@ final class MemberKeys {
         List<CompletableFuture<Checkpoint>> asked = group.others().stream()
                 .map(peer -> MemberService.checkpoint(channels.to(peer), height, SIGN_MILLIS))
                 .toList();
-        Answers.await(asked, signed -> true, 1);
+        QuorumReplies.await(asked, signed -> true, 1);
         for (CompletableFuture<Checkpoint> answer : asked) {
-            if (Answers.arrived(answer)) {
+            if (QuorumReplies.arrived(answer)) {
                 database.get().acceptCheckpoint(answer.join());
                 return true;
             }
         }
-        report(asked.isEmpty() ? "no other member can introduce its key" : Answers.failure(asked.get(0)));
+        report(asked.isEmpty() ? "no other member can introduce its key" : QuorumReplies.failure(asked.get(0)));
         return false;
     }
 
@@ -156,7 +161,7 @@ final class MemberKeys {
         for (LedgerKey key : database.get().keys()) {
             if (key.active()
                     && otherMembers.contains(key.node())
-                    && files.putAside(key.key().keyId())) {
+                    && files.archive(key.key().keyId())) {
                 LOG.warn(
                         "this directory had the private key {} of member {}. This server does not use it: delete"
                                 + " keys/{}.pem.unused",

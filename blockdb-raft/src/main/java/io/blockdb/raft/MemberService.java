@@ -6,9 +6,9 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.Hash;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
-import io.blockdb.raft.calls.Channels;
-import io.blockdb.raft.calls.Line;
-import io.blockdb.raft.calls.ReadAhead;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.PipelinedStream;
+import io.blockdb.raft.calls.PrefetchedResponses;
 import io.blockdb.raft.calls.Rpc;
 import io.blockdb.raft.calls.ShardHeader;
 import java.io.IOException;
@@ -50,7 +50,7 @@ final class MemberService {
     private static final int SEND_AHEAD_BYTES = 4 << 20;
 
     private static final byte[] NOTHING = {};
-    private static final byte[] UNKNOWN = Submitted.UNKNOWN.name().getBytes(UTF_8);
+    private static final byte[] UNKNOWN = SubmitOutcome.UNKNOWN.name().getBytes(UTF_8);
 
     private static final MethodDescriptor<byte[], byte[]> INFO = Rpc.method(Rpc.MEMBER, Rpc.INFO, MethodType.UNARY);
     private static final MethodDescriptor<byte[], byte[]> PROPOSE =
@@ -92,7 +92,7 @@ final class MemberService {
          *
          * @param caller the id in Raft of the member that waits for the commit; empty if it is not known
          */
-        Submitted propose(String caller, byte[] proposal);
+        SubmitOutcome propose(String caller, byte[] proposal);
 
         /** @param reader as the caller of {@link #propose}; null if no client waits for a commit */
         LogState logState(@Nullable String reader);
@@ -104,10 +104,10 @@ final class MemberService {
         void invite(String raftAddress) throws IOException;
 
         /** Has this server leave the cluster, which has removed it. */
-        void dismiss() throws IOException;
+        void onRemoved() throws IOException;
 
         /** This member's ledger after its first blocks. */
-        Agreement.State state(long blocks) throws IOException;
+        DivergenceDetector.State state(long blocks) throws IOException;
 
         /** Has this member compare its ledger with those of all others; returns at once. */
         void compare();
@@ -118,7 +118,7 @@ final class MemberService {
         /** This member's checkpoint of the blocks that another member has signed. */
         byte[] cosign(byte[] note) throws IOException;
 
-        /** How far this member has carried out an erasure; see {@link Erasures}. */
+        /** How far this member has carried out an erasure; see {@link ErasureTracker}. */
         byte[] erased(byte[] erasure) throws IOException;
 
         /** Answers a question of the program that runs the other member. */
@@ -129,7 +129,7 @@ final class MemberService {
     }
 
     /** What is known of a proposal that was submitted. */
-    enum Submitted {
+    enum SubmitOutcome {
         /** It was not appended to the log, and never will be. */
         NOT_APPENDED,
 
@@ -158,13 +158,13 @@ final class MemberService {
                                 request -> String.join(" ", handler.keys()).getBytes(UTF_8)))
                 .addMethod(
                         PROPOSE,
-                        Line.answering(
+                        PipelinedStream.answering(
                                 (caller, request) ->
                                         handler.propose(caller, request).name().getBytes(UTF_8),
                                 answer -> Arrays.equals(answer, UNKNOWN)))
                 .addMethod(
                         LOG_STATE,
-                        Line.answering(
+                        PipelinedStream.answering(
                                 (caller, request) -> handler.logState(caller).encode(), answer -> false))
                 .addMethod(
                         LOG_END,
@@ -178,11 +178,11 @@ final class MemberService {
                     return NOTHING;
                 }))
                 .addMethod(DISMISS, unary(workers, request -> {
-                    handler.dismiss();
+                    handler.onRemoved();
                     return NOTHING;
                 }))
                 .addMethod(STATE, unary(workers, request -> {
-                    Agreement.State state = handler.state(number(request));
+                    DivergenceDetector.State state = handler.state(number(request));
                     return new ByteWriter(2 * Hash.LENGTH)
                             .bytes(state.lastHash().toBytes())
                             .bytes(state.root().toBytes())
@@ -218,12 +218,12 @@ final class MemberService {
 
     /** Answers one request. */
     @FunctionalInterface
-    private interface Answer {
+    private interface UnaryHandler {
         byte[] to(byte[] request) throws IOException;
     }
 
     private static org.apache.ratis.thirdparty.io.grpc.ServerCallHandler<byte[], byte[]> unary(
-            Executor workers, Answer answer) {
+            Executor workers, UnaryHandler answer) {
         return ServerCalls.asyncUnaryCall((request, out) -> workers.execute(() -> {
             byte[] bytes;
             try {
@@ -301,13 +301,13 @@ final class MemberService {
         call(server, INVITE, memberAddress.getBytes(UTF_8), timeoutMillis);
     }
 
-    static void dismiss(Channel server, long timeoutMillis) throws IOException {
+    static void notifyRemoved(Channel server, long timeoutMillis) throws IOException {
         call(server, DISMISS, NOTHING, timeoutMillis);
     }
 
-    static CompletableFuture<Agreement.State> state(Channel member, long blocks, long timeoutMillis) {
+    static CompletableFuture<DivergenceDetector.State> state(Channel member, long blocks, long timeoutMillis) {
         return start(member, STATE, number(blocks), timeoutMillis)
-                .thenApply(answer -> new Agreement.State(
+                .thenApply(answer -> new DivergenceDetector.State(
                         Hash.of(answer, 0, Hash.LENGTH), Hash.of(answer, Hash.LENGTH, Hash.LENGTH)));
     }
 
@@ -339,18 +339,18 @@ final class MemberService {
     }
 
     /** Hands a proposal to the leader. Fails if the connection breaks: then nothing is known. */
-    static CompletableFuture<Submitted> propose(Channels channels, RaftPeer leader, byte[] proposal) {
-        return channels.line(leader, PROPOSE)
-                .ask(proposal)
-                .thenApply(answer -> Submitted.valueOf(new String(answer, UTF_8)));
+    static CompletableFuture<SubmitOutcome> propose(MemberChannels channels, RaftPeer leader, byte[] proposal) {
+        return channels.stream(leader, PROPOSE)
+                .send(proposal)
+                .thenApply(answer -> SubmitOutcome.valueOf(new String(answer, UTF_8)));
     }
 
     /** Asks where a member is in Raft. The future has no time limit. */
-    static CompletableFuture<LogState> logState(Channels channels, RaftPeer member) {
-        return channels.line(member, LOG_STATE).ask(NOTHING).thenApply(LogState::decode);
+    static CompletableFuture<LogState> logState(MemberChannels channels, RaftPeer member) {
+        return channels.stream(member, LOG_STATE).send(NOTHING).thenApply(LogState::decode);
     }
 
-    /** As {@link #logState}, for {@link Progress}. An older release does not answer. */
+    /** As {@link #logState}, for {@link ReplicationProgress}. An older release does not answer. */
     static CompletableFuture<LogState> logEnd(Channel member, long timeoutMillis) {
         return start(member, LOG_END, NOTHING, timeoutMillis).thenApply(LogState::decode);
     }
@@ -360,8 +360,8 @@ final class MemberService {
         return start(member, ASK, question, timeoutMillis);
     }
 
-    static ReadAhead blocks(Channel server, long fromHeight) {
-        return new ReadAhead(server, BLOCKS, number(fromHeight));
+    static PrefetchedResponses blocks(Channel server, long fromHeight) {
+        return new PrefetchedResponses(server, BLOCKS, number(fromHeight));
     }
 
     private static byte[] number(long value) {

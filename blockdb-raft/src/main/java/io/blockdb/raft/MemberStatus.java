@@ -39,7 +39,7 @@ public record MemberStatus(
     /** The problem of a member that cannot be reached. */
     public static final String SILENT = "it does not answer";
 
-    static MemberStatus neverHeard(RaftPeer peer, boolean holdsErased) {
+    static MemberStatus neverContacted(RaftPeer peer, boolean holdsErased) {
         return new MemberStatus(
                 Voter.nameOf(peer.getId()),
                 peer.getAddress(),

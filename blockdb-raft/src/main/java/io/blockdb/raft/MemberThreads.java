@@ -37,7 +37,7 @@ final class MemberThreads {
     /** Runs what may take long. */
     final Executor workers = this::work;
 
-    private final Shared shared;
+    private final SharedPools shared;
 
     @GuardedBy("this")
     private final List<Future<?>> repeated = new ArrayList<>();
@@ -53,7 +53,7 @@ final class MemberThreads {
     private volatile boolean stopped;
 
     /** The threads of a server. */
-    static final class Shared {
+    static final class SharedPools {
         private static final int CORES = Runtime.getRuntime().availableProcessors();
 
         /** Reads and hashes proposals before they are applied. */
@@ -70,7 +70,7 @@ final class MemberThreads {
         /** Null if there is a turn for each shard. */
         private final @Nullable Semaphore turns;
 
-        Shared(int shards) {
+        SharedPools(int shards) {
             int count = Math.max(1, CORES / 2);
             turns = shards > count ? new Semaphore(count, true) : null;
         }
@@ -83,7 +83,7 @@ final class MemberThreads {
         }
     }
 
-    MemberThreads(Shared shared) {
+    MemberThreads(SharedPools shared) {
         this.shared = shared;
     }
 

@@ -1,6 +1,6 @@
 package io.blockdb.raft;
 
-import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.Voter;
 import java.io.IOException;
@@ -36,10 +36,10 @@ final class Membership {
     private static final long CHANGE_MILLIS = 30_000;
     private static final long RETRY_MILLIS = 50;
 
-    private final Group group;
-    private final Channels channels;
-    private final Roster roster;
-    private final RulesGate gate;
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
+    private final PeerDirectory peerDirectory;
+    private final RulesVersionGate gate;
     private final List<String> founders;
     private final Supplier<CompletableFuture<Void>> current;
     private final Consumer<String> removed;
@@ -50,16 +50,16 @@ final class Membership {
      * @param removed gets the name of each member that this one has removed as the leader
      */
     Membership(
-            Group group,
-            Channels channels,
-            Roster roster,
-            RulesGate gate,
+            ReplicationGroup group,
+            MemberChannels channels,
+            PeerDirectory peerDirectory,
+            RulesVersionGate gate,
             List<String> founders,
             Supplier<CompletableFuture<Void>> current,
             Consumer<String> removed) {
         this.group = group;
         this.channels = channels;
-        this.roster = roster;
+        this.peerDirectory = peerDirectory;
         this.gate = gate;
         this.founders = founders;
         this.current = current;
@@ -73,7 +73,7 @@ final class Membership {
         if (group.leads()) {
             awaitCurrent();
             LogState before = LogState.of(group.division());
-            MemberInfo info = roster.self();
+            MemberInfo info = peerDirectory.self();
             boolean decided = before.configuration() <= before.committed() && !group.isChanging();
             if (decided && LogState.of(group.division()).configuration() == before.configuration()) {
                 return info;
@@ -90,7 +90,7 @@ final class Membership {
     boolean isExcluded(String leaderAddress, RaftPeer self) throws IOException {
         MemberInfo leader = MemberService.confirm(channels.to(leaderAddress), CONFIRM_MILLIS);
         RaftGroupId id = group.id();
-        String ledger = roster.self().ledgerId();
+        String ledger = peerDirectory.self().ledgerId();
         if ((id != null && !id.getUuid().equals(leader.group()))
                 || (!ledger.isEmpty() && !ledger.equals(leader.ledgerId()))) {
             throw new IOException(leader.nodeId() + " at " + leaderAddress + " leads another cluster");
@@ -111,12 +111,12 @@ final class Membership {
             throw new MemberRefusedException("'" + nodeId + "' is a member already, at " + known.getAddress()
                     + "; remove it first, or give the new one another name");
         }
-        String there = roster.nodeAt(raftAddress);
+        String there = peerDirectory.nodeAt(raftAddress);
         if (!there.isEmpty()) {
             throw new MemberRefusedException(raftAddress + " is the address of member '" + there + "'");
         }
-        MemberInfo own = roster.self();
-        MemberInfo newcomer = roster.whoIsAt(raftAddress);
+        MemberInfo own = peerDirectory.self();
+        MemberInfo newcomer = peerDirectory.infoAt(raftAddress);
         if (newcomer == null) {
             throw new MemberRefusedException("no server answers at " + raftAddress
                     + "; start it there with --join, and it becomes a member by itself");
@@ -133,7 +133,7 @@ final class Membership {
         long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CHANGE_MILLIS);
         while (group.find(nodeId) == null || group.isChanging()) {
             if (System.nanoTime() - end > 0) {
-                MemberInfo now = roster.whoIsAt(raftAddress);
+                MemberInfo now = peerDirectory.infoAt(raftAddress);
                 throw new MemberRefusedException(
                         "'" + nodeId + "' did not join within " + CHANGE_MILLIS / 1000 + " seconds"
                                 + (now == null ? ": it does not answer any more" : "; it may still be copying blocks"));
@@ -199,17 +199,17 @@ final class Membership {
      *
      * @param toAny whether a member will do that cannot lead well, if there is no other
      */
-    void handOver(boolean toAny) throws IOException {
+    void transferLeadership(boolean toAny) throws IOException {
         List<RaftPeer> unfit = new ArrayList<>();
         IOException failure = null;
         for (RaftPeer follower : group.followers()) {
-            MemberInfo info = group.isLost(follower) ? null : roster.ask(follower);
+            MemberInfo info = group.isLost(follower) ? null : peerDirectory.fetchInfo(follower);
             if (info == null || info.role().isEmpty() || !group.leads()) {
                 continue;
             }
             try {
                 if (info.details().canLead()) {
-                    group.handOver(follower);
+                    group.transferLeadership(follower);
                     return;
                 }
                 unfit.add(follower);
@@ -218,7 +218,7 @@ final class Membership {
             }
         }
         if (toAny && !unfit.isEmpty()) {
-            group.handOver(unfit.get(0));
+            group.transferLeadership(unfit.get(0));
         } else if (failure != null) {
             throw failure;
         }
@@ -244,7 +244,7 @@ final class Membership {
             }
             requireMajorityWithout(peers, known);
             if (group.isSelf(known)) {
-                handOver(true);
+                transferLeadership(true);
                 throw new IOException("'" + change.nodeId() + "' has handed over the lead");
             }
             next.remove(known);
@@ -255,13 +255,13 @@ final class Membership {
             requireGone(known, change);
             next.remove(known);
             freeAddress(next, change);
-            RaftPeer newcomer = Group.peer(change.peerId(), change.raftAddress());
-            admit(roster.ask(newcomer));
+            RaftPeer newcomer = ReplicationGroup.peer(change.peerId(), change.raftAddress());
+            admit(peerDirectory.fetchInfo(newcomer));
             next.add(newcomer);
         }
         group.setPeers(peers, next);
         if (known != null && change.removes()) {
-            dismiss(known);
+            notifyRemoved(known);
             removed.accept(change.nodeId());
         }
     }
@@ -297,7 +297,7 @@ final class Membership {
         if (known == null || known.getAddress().equals(change.raftAddress())) {
             return;
         }
-        if (roster.ask(known) != null) {
+        if (peerDirectory.fetchInfo(known) != null) {
             throw new MemberRefusedException("'" + change.nodeId() + "' is a member already, at " + known.getAddress()
                     + "; give this server another --cluster-id");
         }
@@ -308,7 +308,7 @@ final class Membership {
      * decision, so there the newcomer replaces the former owner of its address.
      */
     private void freeAddress(List<RaftPeer> members, MembershipChange change) throws MemberRefusedException {
-        String owner = roster.nodeAt(change.raftAddress());
+        String owner = peerDirectory.nodeAt(change.raftAddress());
         if (group.shard() == 0 && !owner.isEmpty() && !owner.equals(change.nodeId())) {
             throw new MemberRefusedException(change.raftAddress() + " is the address of member '" + owner + "'. Run"
                     + " 'cluster remove " + owner + "', or start this server with --cluster-id " + owner);
@@ -317,9 +317,9 @@ final class Membership {
     }
 
     /** Tells a server that it is no member any more. Raft does not. */
-    private void dismiss(RaftPeer peer) {
+    private void notifyRemoved(RaftPeer peer) {
         try {
-            MemberService.dismiss(channels.to(peer), DISMISS_MILLIS);
+            MemberService.notifyRemoved(channels.to(peer), DISMISS_MILLIS);
         } catch (IOException e) {
             LOG.info("{} was removed, and does not know it yet: {}", peer.getAddress(), e.getMessage());
         }

@@ -25,7 +25,7 @@ public record PeerFile(String peerId, String raftAddress) {
     private static final String NAME = "PEER";
 
     /** A member with a new id. */
-    static PeerFile draw(MemberConfig config) {
+    static PeerFile generate(MemberConfig config) {
         return new PeerFile(
                 config.nodeId() + "~"
                         + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt()),

@@ -9,11 +9,11 @@ import io.blockdb.db.Outcome;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Replication;
-import io.blockdb.raft.MemberService.Submitted;
-import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.MemberService.SubmitOutcome;
+import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.Voter;
 import io.blockdb.raft.log.ProposalCodec;
-import io.blockdb.raft.log.ProposalHead;
+import io.blockdb.raft.log.ProposalHeader;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -46,15 +46,15 @@ final class Proposer implements Replication {
 
     private static final long RETRY_MILLIS = 10;
 
-    private final Group group;
-    private final Channels channels;
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
     private final Submitter submitter;
-    private final RulesGate gate;
-    private final Agreement agreement;
+    private final RulesVersionGate gate;
+    private final DivergenceDetector divergenceDetector;
     private final MemberThreads threads;
     private final long process = ThreadLocalRandom.current().nextLong();
     private final AtomicLong numbers = new AtomicLong();
-    private final Map<Long, Pending> pending = new ConcurrentHashMap<>();
+    private final Map<Long, InFlightProposal> pending = new ConcurrentHashMap<>();
     /**
      * One group is under way at a time. What is written meanwhile becomes the next one. A round of Raft costs much more processor time
      * than a write, so few large groups are faster than many small ones that overlap.
@@ -79,13 +79,13 @@ final class Proposer implements Replication {
     private volatile @Nullable Throwable obstacle;
 
     /** A proposal that is not answered. */
-    private static final class Pending {
+    private static final class InFlightProposal {
         final List<Batch> batches;
         final CompletableFuture<Applied> answer = new CompletableFuture<>();
         final long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
         volatile long term;
 
-        Pending(List<Batch> batches) {
+        InFlightProposal(List<Batch> batches) {
             this.batches = batches;
         }
 
@@ -97,21 +97,21 @@ final class Proposer implements Replication {
     /** Submits proposals to Raft in this process, which leads.  */
     @FunctionalInterface
     interface Submitter {
-        Submitted submit(byte[] proposal);
+        SubmitOutcome submit(byte[] proposal);
     }
 
     Proposer(
-            Group group,
-            Channels channels,
+            ReplicationGroup group,
+            MemberChannels channels,
             Submitter submitter,
-            RulesGate gate,
-            Agreement agreement,
+            RulesVersionGate gate,
+            DivergenceDetector divergenceDetector,
             MemberThreads threads) {
         this.group = group;
         this.channels = channels;
         this.submitter = submitter;
         this.gate = gate;
-        this.agreement = agreement;
+        this.divergenceDetector = divergenceDetector;
         this.threads = threads;
     }
 
@@ -146,7 +146,7 @@ final class Proposer implements Replication {
 
     /** Appends an entry without writes, and completes once this member has applied it. Returns at once. */
     CompletableFuture<Void> proposeNothing() {
-        Pending proposal = new Pending(List.of());
+        InFlightProposal proposal = new InFlightProposal(List.of());
         sendAfter(proposal, 0);
         return proposal.answer.thenApply(applied -> null);
     }
@@ -157,13 +157,13 @@ final class Proposer implements Replication {
     }
 
     private CompletableFuture<Applied> propose(List<Batch> batches) {
-        Pending proposal = new Pending(batches);
+        InFlightProposal proposal = new InFlightProposal(batches);
         send(proposal);
         return proposal.answer;
     }
 
     /** Answers the proposal if sending throws, as Ratis does while it closes. Otherwise no later one would be sent. */
-    private void send(Pending proposal) {
+    private void send(InFlightProposal proposal) {
         try {
             trySend(proposal);
         } catch (RuntimeException | Error e) {
@@ -173,7 +173,7 @@ final class Proposer implements Replication {
         }
     }
 
-    private void trySend(Pending proposal) {
+    private void trySend(InFlightProposal proposal) {
         RaftPeer leader = group.leader();
         long term = group.term();
         if (closed) {
@@ -198,15 +198,15 @@ final class Proposer implements Replication {
             sendAgain(number);
             return;
         }
-        ByteWriter out = ProposalHead.begin(term, process, number);
+        ByteWriter out = ProposalHeader.begin(term, process, number);
         ProposalCodec.write(out, proposal.batches);
-        CompletableFuture<Submitted> submitted = group.isSelf(leader)
+        CompletableFuture<SubmitOutcome> submitted = group.isSelf(leader)
                 ? CompletableFuture.completedFuture(submitter.submit(out.toBytes()))
                 : MemberService.propose(channels, leader, out.toBytes());
         CompletableFuture<?> unused = submitted.whenComplete((answer, failure) -> {
-            if (answer == Submitted.NOT_APPENDED) {
+            if (answer == SubmitOutcome.NOT_APPENDED) {
                 sendAgain(number);
-            } else if (answer == Submitted.DISK_FULL && pending.remove(number) != null) {
+            } else if (answer == SubmitOutcome.DISK_FULL && pending.remove(number) != null) {
                 proposal.answer.completeExceptionally(
                         new ReadOnlyException("the leader's disk is nearly full; nothing was written", null));
             }
@@ -215,13 +215,13 @@ final class Proposer implements Replication {
 
     /** Sends a proposal again that the cluster will never apply. */
     private void sendAgain(long number) {
-        Pending proposal = pending.remove(number);
+        InFlightProposal proposal = pending.remove(number);
         if (proposal != null) {
             sendLater(proposal);
         }
     }
 
-    private void sendLater(Pending proposal) {
+    private void sendLater(InFlightProposal proposal) {
         // Later proposals do not wait as long again, because they queue behind this one.
         boolean leaderless = System.nanoTime() - ledAt > TimeUnit.MILLISECONDS.toNanos(PATIENCE_MILLIS);
         if (leaderless || proposal.isLate()) {
@@ -233,7 +233,7 @@ final class Proposer implements Replication {
         sendAfter(proposal, RETRY_MILLIS);
     }
 
-    private void sendAfter(Pending proposal, long millis) {
+    private void sendAfter(InFlightProposal proposal, long millis) {
         CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, this::runSoon)
                 .execute(() -> send(proposal));
     }
@@ -247,7 +247,7 @@ final class Proposer implements Replication {
     }
 
     /** A proposal was applied here; null: it was void. */
-    void applied(ProposalHead head, @Nullable Applied applied) {
+    void applied(ProposalHeader head, @Nullable Applied applied) {
         if (head.proposer() != process) {
             return;
         }
@@ -255,7 +255,7 @@ final class Proposer implements Replication {
             sendAgain(head.number());
             return;
         }
-        Pending proposal = pending.remove(head.number());
+        InFlightProposal proposal = pending.remove(head.number());
         if (proposal != null) {
             proposal.answer.complete(applied);
         }
@@ -275,7 +275,7 @@ final class Proposer implements Replication {
     }
 
     /** Gives up what has waited too long; called every second. */
-    void giveUpLate() {
+    void abandonOverdue() {
         if (group.leader() != null) {
             ledAt = System.nanoTime();
         }
@@ -297,19 +297,19 @@ final class Proposer implements Replication {
     }
 
     /** Refuses all writes from now on, and answers what is under way. */
-    void obstructed(Throwable reason) {
+    void failAll(Throwable reason) {
         refuse(reason);
-        giveUp();
+        abandon();
     }
 
     /** Answers everything that is under way, and takes nothing more. */
     void close() {
         closed = true;
-        giveUp();
+        abandon();
     }
 
     /** Answers that the outcome of everything under way is unknown. */
-    void giveUp() {
+    void abandon() {
         pending.forEach((number, proposal) -> {
             if (pending.remove(number) != null) {
                 proposal.answer.completeExceptionally(unknown());
@@ -323,7 +323,7 @@ final class Proposer implements Replication {
         if (reason != null) {
             throw new CannotSignException("this member signs nothing: " + reason.getMessage(), reason);
         }
-        agreement.requireSameRoot(blocks, root);
+        divergenceDetector.requireSameRoot(blocks, root);
     }
 
     @Override

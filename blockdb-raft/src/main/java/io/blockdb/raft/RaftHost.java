@@ -1,12 +1,12 @@
 package io.blockdb.raft;
 
 import io.blockdb.db.BlockDb;
-import io.blockdb.raft.calls.Channels;
 import io.blockdb.raft.calls.EventLoops;
-import io.blockdb.raft.calls.Identity;
+import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberCredentials;
 import io.blockdb.raft.calls.MemberTls;
 import io.blockdb.raft.calls.RaftPort;
+import io.blockdb.raft.calls.RecipientId;
 import io.blockdb.raft.calls.ShardHeader;
 import io.blockdb.raft.log.Generation;
 import io.blockdb.raft.log.GroupIds;
@@ -47,10 +47,10 @@ final class RaftHost {
 
     final MemberConfig config;
     final ShardSettings settings;
-    final Channels channels;
-    final Releases releases;
-    final MemberThreads.Shared threads;
-    final CommitPushRpc.Demands demands = new CommitPushRpc.Demands();
+    final MemberChannels channels;
+    final PeerVersions releases;
+    final MemberThreads.SharedPools threads;
+    final CommitPushRpc.AwaitedCommitsByShard demands = new CommitPushRpc.AwaitedCommitsByShard();
 
     /** {@code raft/} in the data directory. */
     final Path directory;
@@ -60,7 +60,7 @@ final class RaftHost {
     private final EventLoops loops;
     private final Map<Integer, RaftMember> members = new ConcurrentHashMap<>();
     private final Map<Integer, ServerServiceDefinition> services = new ConcurrentHashMap<>();
-    private volatile @Nullable Incarnation incarnation;
+    private volatile @Nullable PeerIdLifecycle peerIdLifecycle;
     private final AtomicLong supersededBy = new AtomicLong(-1);
     private volatile @Nullable RaftServer server;
     private volatile boolean closing;
@@ -71,14 +71,14 @@ final class RaftHost {
         ExitUtils.disableSystemExit();
         this.config = config;
         this.settings = settings;
-        this.threads = new MemberThreads.Shared(settings.shards());
+        this.threads = new MemberThreads.SharedPools(settings.shards());
         MemberCredentials credentials = config.credentials();
         this.tls = credentials == null ? null : MemberTls.of(credentials);
-        this.channels = new Channels(tls, this::identity);
+        this.channels = new MemberChannels(tls, this::identity);
         this.loops = new EventLoops("blockdb-net-in");
         this.directory = config.directory().resolve("raft");
         this.groups = directory.resolve("groups");
-        this.releases = new Releases(directory);
+        this.releases = new PeerVersions(directory);
     }
 
     /** Where a replica keeps its own files of Raft. */
@@ -91,11 +91,11 @@ final class RaftHost {
     }
 
     /** The database of shard 0 must be open at the first call, because its lock protects the files. */
-    Incarnation incarnation() throws IOException {
-        Incarnation known = incarnation;
+    PeerIdLifecycle incarnation() throws IOException {
+        PeerIdLifecycle known = peerIdLifecycle;
         if (known == null) {
-            known = new Incarnation(config, channels, directory, groups);
-            incarnation = known;
+            known = new PeerIdLifecycle(config, channels, directory, groups);
+            peerIdLifecycle = known;
         }
         return known;
     }
@@ -105,18 +105,18 @@ final class RaftHost {
         return incarnation().peer();
     }
 
-    private boolean isAway(RaftGroupId id) {
+    private boolean isInactive(RaftGroupId id) {
         RaftMember member = members.get(GroupIds.shardOf(id));
-        return member != null && member.group().isAway();
+        return member != null && member.group().isInactive();
     }
 
     /** Who this server's replica of a shard is, as far as that is known yet. */
-    private Identity identity(int shard) {
+    private RecipientId identity(int shard) {
         RaftMember first = members.get(0);
         RaftMember member = members.get(shard);
         RaftGroupId cluster = first == null ? null : first.group().id();
         RaftServer running = server;
-        return new Identity(
+        return new RecipientId(
                 cluster == null ? "" : cluster.getUuid().toString(),
                 member == null
                         ? ""
@@ -130,8 +130,8 @@ final class RaftHost {
     }
 
     /** Notes the release of a server. Stops all replicas for good if it knows of a newer generation of this cluster. */
-    void met(MemberInfo server) {
-        releases.met(server);
+    void recordPeer(MemberInfo server) {
+        releases.recordPeer(server);
         RaftMember first = members.get(0);
         RaftGroupId own = first == null ? null : first.group().id();
         long newest = Math.max(Generation.of(server.group()), server.details().supersededBy());
@@ -153,7 +153,7 @@ final class RaftHost {
         }
     }
 
-    /** Whether all members of the cluster are upgraded, as {@link RulesGate#isOpen}. */
+    /** Whether all members of the cluster are upgraded, as {@link RulesVersionGate#isOpen}. */
     boolean isUpgraded() {
         return Objects.requireNonNull(members.get(0)).gate().isOpen();
     }
@@ -179,7 +179,7 @@ final class RaftHost {
     /** Has a replica leave its group, and closes it. */
     void remove(int shard) throws IOException {
         RaftMember member = Objects.requireNonNull(members.get(shard));
-        member.entrance().leave();
+        member.joiner().leave();
         member.stopServing();
         member.stopThreads();
         member.group().leave();
@@ -209,13 +209,13 @@ final class RaftHost {
                 (builder, types) -> loops.serve(builder)
                         .addService(ShardHeader.dispatching(services))
                         .addServices(moreServices)
-                        .permitKeepAliveTime(Channels.SILENCE_SECONDS / 2, TimeUnit.SECONDS)
-                        .keepAliveTime(Channels.SILENCE_SECONDS, TimeUnit.SECONDS)
+                        .permitKeepAliveTime(MemberChannels.SILENCE_SECONDS / 2, TimeUnit.SECONDS)
+                        .keepAliveTime(MemberChannels.SILENCE_SECONDS, TimeUnit.SECONDS)
                         .intercept(RaftPort.membersOnly(
                                 this::identity,
                                 () -> closing,
-                                this::isAway,
-                                () -> members.values().forEach(RaftMember::callBroke))));
+                                this::isInactive,
+                                () -> members.values().forEach(RaftMember::onConnectionLost))));
         if (tls != null) {
             GrpcConfigKeys.TLS.setConf(parameters, tls);
         }

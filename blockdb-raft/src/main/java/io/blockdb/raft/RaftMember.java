@@ -6,8 +6,8 @@ import io.blockdb.db.Engine;
 import io.blockdb.db.Options;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.raft.MemberService.Submitted;
-import io.blockdb.raft.calls.Channels;
+import io.blockdb.raft.MemberService.SubmitOutcome;
+import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.log.AppliedPoint;
 import java.io.IOException;
@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A member of a cluster: a database whose writes are ordered by Raft and applied on every member. With shards, a
- * server has one for each shard that it holds ({@link Replicas}).
+ * server has one for each shard that it holds ({@link ShardedMember}).
  *
- * <p>{@link #start} returns at once. The node then finds its way into a group ({@link Formation}); until it is in, {@link #database}
+ * <p>{@link #start} returns at once. The node then finds its way into a group ({@link BootstrapPlanner}); until it is in, {@link #database}
  * throws and {@link #waitingFor} says why.
  *
  * <p>Files: the database's, and {@code raft/} beside them with the Raft log, this member's id and {@link AppliedPoint}.
@@ -46,67 +46,79 @@ public final class RaftMember implements AutoCloseable {
     private final Options options;
     private final Path directory;
     private final RaftHost host;
-    private final Founder founder;
-    private final Group group;
-    private final Channels channels;
-    private final Roster roster;
+    private final LedgerInitializer initializer;
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
+    private final PeerDirectory peerDirectory;
     private final Membership membership;
-    private final Succession succession;
-    private final RulesGate gate;
+    private final FastFailover failover;
+    private final RulesVersionGate gate;
     private final Proposer proposer;
-    private final CurrentReads reads;
-    private final CommitPushRpc.Demand demand;
-    private final Agreement agreement;
+    private final LinearizableReads reads;
+    private final CommitPushRpc.AwaitedCommits awaitedCommits;
+    private final DivergenceDetector divergenceDetector;
     private final MemberKeys keys;
-    private final Entrance entrance;
-    private final Refill refill;
-    private final Faults faults;
-    private final ClockWatch clocks;
-    private final Absences absences = new Absences();
-    private final LogPurge purge;
-    private final Erasures erasures;
-    private final Questions questions;
-    private final MemberAnswers answers;
+    private final GroupJoiner joiner;
+    private final SnapshotInstaller snapshotInstaller;
+    private final FaultMonitor faultMonitor;
+    private final ClockSkewMonitor clocks;
+    private final UnreachableFollowerLogger unreachableFollowers = new UnreachableFollowerLogger();
+    private final LogPurger purge;
+    private final ErasureTracker erasureTracker;
+    private final RequestForwarder forwarder;
+    private final MemberRequestHandler answers;
     private final MemberThreads threads;
 
     private volatile BlockDb database;
     private volatile @Nullable LedgerStateMachine stateMachine;
 
-    /** @param founder prepares the ledger before this member forms a new cluster */
-    RaftMember(RaftHost host, int shard, MemberConfig config, Founder founder) throws IOException {
+    /** @param initializer prepares the ledger before this member forms a new cluster */
+    RaftMember(RaftHost host, int shard, MemberConfig config, LedgerInitializer initializer) throws IOException {
         this.threads = new MemberThreads(host.threads);
         Executor workers = threads.workers;
         this.host = host;
         this.config = config;
-        this.founder = founder;
+        this.initializer = initializer;
         this.options = config.options().withNodeName(config.nodeId()).withCheckpointAtClose(false);
         this.directory = host.directoryOf(shard);
-        this.group = new Group(shard);
-        this.demand = host.demands.of(shard);
-        this.channels = new Channels(host.channels, shard);
-        this.roster = new Roster(group, channels, workers, options.environment().clock(), this::info, host::met);
-        this.agreement = new Agreement(group, channels, roster, workers, this::engine, this::applied, this::outvoted);
-        this.gate = new RulesGate(
-                group, demand, roster, host.releases, () -> shard == 0 || host.isUpgraded(), this::openDatabase);
-        this.proposer = new Proposer(group, channels, this::submit, gate, agreement, threads);
-        this.reads = new CurrentReads(group, channels, proposer, config.times().election());
-        this.keys =
-                new MemberKeys(group, channels, roster, this::openDatabase, KeyFiles.in(config.directory(), options));
-        this.membership =
-                new Membership(group, channels, roster, gate, config.peers(), proposer::proposeNothing, keys::retire);
-        this.succession = new Succession(group, channels, workers);
-        this.questions = new Questions(group, channels, roster);
-        this.refill = new Refill(group, channels, workers, directory, this::engine, () -> stateMachine);
-        this.faults = new Faults(host, config, group, channels, proposer, refill, workers, this::engine, this::applied);
-        this.clocks =
-                new ClockWatch(config.nodeId(), config.times().maxClockSkew().toMillis(), roster, workers);
-        this.purge = new LogPurge(group, proposer, () -> stateMachine, host.copiesOf(shard), workers);
-        this.erasures = new Erasures(group, channels, workers, this::engine, () -> stateMachine, purge);
-        this.answers = new MemberAnswers(this, demand, membership, agreement, keys, erasures, purge);
+        this.group = new ReplicationGroup(shard);
+        this.awaitedCommits = host.demands.of(shard);
+        this.channels = new MemberChannels(host.channels, shard);
+        this.peerDirectory = new PeerDirectory(
+                group, channels, workers, options.environment().clock(), this::info, host::recordPeer);
+        this.divergenceDetector = new DivergenceDetector(
+                group, channels, peerDirectory, workers, this::engine, this::applied, this::onDiverged);
+        this.gate = new RulesVersionGate(
+                group,
+                awaitedCommits,
+                peerDirectory,
+                host.releases,
+                () -> shard == 0 || host.isUpgraded(),
+                this::openDatabase);
+        this.proposer = new Proposer(group, channels, this::submit, gate, divergenceDetector, threads);
+        this.reads =
+                new LinearizableReads(group, channels, proposer, config.times().election());
+        this.keys = new MemberKeys(
+                group, channels, peerDirectory, this::openDatabase, KeyFiles.in(config.directory(), options));
+        this.membership = new Membership(
+                group, channels, peerDirectory, gate, config.peers(), proposer::proposeNothing, keys::retire);
+        this.failover = new FastFailover(group, channels, workers);
+        this.forwarder = new RequestForwarder(group, channels, peerDirectory);
+        this.snapshotInstaller =
+                new SnapshotInstaller(group, channels, workers, directory, this::engine, () -> stateMachine);
+        this.faultMonitor = new FaultMonitor(
+                host, config, group, channels, proposer, snapshotInstaller, workers, this::engine, this::applied);
+        this.clocks = new ClockSkewMonitor(
+                config.nodeId(), config.times().maxClockSkew().toMillis(), peerDirectory, workers);
+        this.purge = new LogPurger(group, proposer, () -> stateMachine, host.copiesOf(shard), workers);
+        this.erasureTracker = new ErasureTracker(group, channels, workers, this::engine, () -> stateMachine, purge);
+        this.answers = new MemberRequestHandler(
+                this, awaitedCommits, membership, divergenceDetector, keys, erasureTracker, purge);
         this.database = open();
         try {
             Files.createDirectories(directory);
-            this.entrance = new Entrance(host, new Entering(), group, channels, roster, membership, workers);
+            this.joiner =
+                    new GroupJoiner(host, new JoiningReplica(), group, channels, peerDirectory, membership, workers);
         } catch (IOException | RuntimeException e) {
             BlockDb opened = database;
             try (opened) {
@@ -117,9 +129,9 @@ public final class RaftMember implements AutoCloseable {
 
     /** Prepares the ledgers of a new cluster. */
     @FunctionalInterface
-    interface Founder {
+    interface LedgerInitializer {
         /** This server forms the cluster next. */
-        void found(RaftMember first) throws IOException;
+        void initializeLedger(RaftMember first) throws IOException;
 
         /** Another server is about to form it. */
         default void assist() throws IOException {}
@@ -129,19 +141,19 @@ public final class RaftMember implements AutoCloseable {
         return MemberService.define(answers, threads.workers);
     }
 
-    void callBroke() {
-        succession.callBroke();
+    void onConnectionLost() {
+        failover.onConnectionLost();
     }
 
-    Entrance entrance() {
-        return entrance;
+    GroupJoiner joiner() {
+        return joiner;
     }
 
     RaftHost host() {
         return host;
     }
 
-    RulesGate gate() {
+    RulesVersionGate gate() {
         return gate;
     }
 
@@ -173,7 +185,7 @@ public final class RaftMember implements AutoCloseable {
                 && (machine == null || (machine.hasRoom() && !machine.awaitsBlocks()));
     }
 
-    Group group() {
+    ReplicationGroup group() {
         return group;
     }
 
@@ -192,8 +204,8 @@ public final class RaftMember implements AutoCloseable {
                 options.environment().clock(),
                 directory,
                 host.threads.decoders,
-                new Applying(proposer, reads, agreement, refill, faults),
-                refill.isUnfinished());
+                new ApplyDispatcher(proposer, reads, divergenceDetector, snapshotInstaller, faultMonitor),
+                snapshotInstaller.isUnfinished());
         stateMachine = machine;
         reads.reached(-1);
         return machine;
@@ -207,7 +219,7 @@ public final class RaftMember implements AutoCloseable {
     public static RaftMember start(MemberConfig config) throws IOException {
         RaftHost host = new RaftHost(config, ShardSettings.ONE_LEDGER);
         try {
-            RaftMember member = host.add(0, new RaftMember(host, 0, config, RaftMember::found));
+            RaftMember member = host.add(0, new RaftMember(host, 0, config, RaftMember::createGenesis));
             host.settings.check(member.database.shard().layout());
             host.start(List.of());
             return member;
@@ -218,47 +230,47 @@ public final class RaftMember implements AutoCloseable {
     }
 
     void begin() {
-        threads.workers.execute(entrance::run);
-        threads.every(UPKEEP_MILLIS, this::upkeep);
-        threads.everyInWorker(UPKEEP_MILLIS, this::keepKeys);
-        threads.everyInWorker(UPKEEP_MILLIS, this::giveUpLeadIfUnfit);
-        threads.everyInWorker(UPKEEP_MILLIS, questions::upkeep);
-        threads.everyInWorker(UPKEEP_MILLIS, gate::upkeep);
-        threads.everyInWorker(UPKEEP_MILLIS, () -> faults.repair(entrance.isReady()));
+        threads.workers.execute(joiner::run);
+        threads.every(UPKEEP_MILLIS, this::tick);
+        threads.everyInWorker(UPKEEP_MILLIS, this::maintainKeys);
+        threads.everyInWorker(UPKEEP_MILLIS, this::stepDownIfUnhealthy);
+        threads.everyInWorker(UPKEEP_MILLIS, forwarder::tick);
+        threads.everyInWorker(UPKEEP_MILLIS, gate::tick);
+        threads.everyInWorker(UPKEEP_MILLIS, () -> faultMonitor.repair(joiner.isReady()));
     }
 
     /** Founds the ledger of a new cluster as that of a single server. */
-    private void found() throws IOException {
+    private void createGenesis() throws IOException {
         if (database.engine().head() == null) {
             whileClosed(first -> BlockDb.open(config.directory(), options).close());
         }
     }
 
     /** Closes the database while something else writes to its directory. Only before this member has a group. */
-    void whileClosed(Founder work) throws IOException {
+    void whileClosed(LedgerInitializer work) throws IOException {
         database.close();
         try {
             host.incarnation().erase();
-            work.found(this);
+            work.initializeLedger(this);
         } finally {
             database = open();
         }
     }
 
-    private final class Entering implements Entrance.Replica {
+    private final class JoiningReplica implements GroupJoiner.Replica {
         @Override
         public Engine ledger() {
             return engine();
         }
 
         @Override
-        public void found() throws IOException {
-            founder.found(RaftMember.this);
+        public void initializeLedger() throws IOException {
+            initializer.initializeLedger(RaftMember.this);
         }
 
         @Override
         public void assist() throws IOException {
-            founder.assist();
+            initializer.assist();
         }
 
         @Override
@@ -272,18 +284,18 @@ public final class RaftMember implements AutoCloseable {
         @Override
         public void catchUp() throws IOException, InterruptedException {
             // The members of a former generation may have a majority, so each first looks for a newer one.
-            List<MemberStatus> unused = roster.members();
+            List<MemberStatus> unused = peerDirectory.members();
             try {
                 reads.awaitCurrent().get();
             } catch (ExecutionException e) {
                 throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
             }
-            agreement.requireMajority();
+            divergenceDetector.requireMajority();
         }
 
         @Override
         public void entered() {
-            keepKeys();
+            maintainKeys();
         }
 
         @Override
@@ -295,46 +307,46 @@ public final class RaftMember implements AutoCloseable {
     // ---- Once a second
 
     /** The part that never waits. */
-    private void upkeep() {
-        proposer.giveUpLate();
-        entrance.upkeep();
-        refill.upkeep();
-        faults.look();
-        if (entrance.isReady()) {
-            agreement.upkeep();
-            clocks.upkeep();
-            reads.upkeep();
-            absences.look(group.followers(), group::isLost);
-            purge.upkeep();
+    private void tick() {
+        proposer.abandonOverdue();
+        joiner.tick();
+        snapshotInstaller.tick();
+        faultMonitor.check();
+        if (joiner.isReady()) {
+            divergenceDetector.tick();
+            clocks.tick();
+            reads.tick();
+            unreachableFollowers.check(group.followers(), group::isLost);
+            purge.tick();
         }
     }
 
-    private void keepKeys() {
-        if (entrance.isReady()) {
-            keys.upkeep();
+    private void maintainKeys() {
+        if (joiner.isReady()) {
+            keys.tick();
         }
     }
 
     /** A leader with a full disk or a wrong clock would refuse the writes of all members. */
-    private void giveUpLeadIfUnfit() {
+    private void stepDownIfUnhealthy() {
         try {
             if (group.leads() && !canLead()) {
-                membership.handOver(false);
+                membership.transferLeadership(false);
             }
         } catch (IOException e) {
             LOG.warn("{} cannot lead and cannot hand over yet: {}", config.nodeId(), e.getMessage());
         }
     }
 
-    private void outvoted(DivergedHistoryException difference) {
+    private void onDiverged(DivergedHistoryException difference) {
         LOG.error("{}", difference.getMessage());
         halt(difference);
     }
 
     /** Stops serving and voting until the process ends, and keeps what is on disk. */
     void halt(IOException reason) {
-        entrance.stop(String.valueOf(reason.getMessage()));
-        faults.fail(reason);
+        joiner.stop(String.valueOf(reason.getMessage()));
+        faultMonitor.fail(reason);
         try {
             group.halt();
         } catch (IOException e) {
@@ -343,12 +355,12 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /** Proposes, because this member leads. */
-    Submitted submit(byte[] proposal) {
+    SubmitOutcome submit(byte[] proposal) {
         LedgerStateMachine machine = stateMachine;
         if (clocks.isWrong()) {
-            return Submitted.NOT_APPENDED;
+            return SubmitOutcome.NOT_APPENDED;
         }
-        return machine == null || machine.hasRoom() ? group.submit(proposal) : Submitted.DISK_FULL;
+        return machine == null || machine.hasRoom() ? group.submit(proposal) : SubmitOutcome.DISK_FULL;
     }
 
     /**
@@ -356,7 +368,7 @@ public final class RaftMember implements AutoCloseable {
      * no such member, or no answer.
      */
     public CompletableFuture<byte[]> ask(String nodeId, byte[] question) {
-        return questions.ask(nodeId, question);
+        return forwarder.forward(nodeId, question);
     }
 
     /** Sets what answers the questions of other members. It must not block. */
@@ -386,7 +398,7 @@ public final class RaftMember implements AutoCloseable {
 
     /** What this member waits for before it serves; empty once it does. */
     public String waitingFor() {
-        return entrance.isReady() ? agreement.doubt() : entrance.waitingFor();
+        return joiner.isReady() ? divergenceDetector.pauseReason() : joiner.waitingFor();
     }
 
     /** Why this member does not serve, cannot apply writes or is not up to date; empty if it is well. */
@@ -396,33 +408,33 @@ public final class RaftMember implements AutoCloseable {
             return String.valueOf(cause.getMessage());
         }
         String reason = waitingFor();
-        return reason.isEmpty() ? faults.lag() : reason;
+        return reason.isEmpty() ? faultMonitor.lag() : reason;
     }
 
     /** As {@link #problem}, or why this member still needs the others for something else. Empty if the next one may stop. */
-    public String unready() {
+    public String notReadyReason() {
         String problem = problem();
         return problem.isEmpty() && !keys.isSettled() ? "waiting for another member to introduce its key" : problem;
     }
 
     /** How often the watchdog has opened new connections. */
     public long reconnects() {
-        return faults.reconnects();
+        return faultMonitor.reconnects();
     }
 
     /** How often the watchdog has restarted this member's part of the group. */
     public long restarts() {
-        return faults.restarts();
+        return faultMonitor.restarts();
     }
 
     /** Why this member has left its group until it is restarted, or null. */
     public @Nullable Throwable failure() {
-        return faults.failure();
+        return faultMonitor.failure();
     }
 
     /** Why this member cannot apply writes now, although it keeps trying; null if it can. */
     public @Nullable Throwable delay() {
-        return faults.delay();
+        return faultMonitor.delay();
     }
 
     /** Which members' clocks differ too much from this member's; empty if none do. */
@@ -442,7 +454,7 @@ public final class RaftMember implements AutoCloseable {
 
     /** As {@link #cosignedCheckpoint}, for a checkpoint that this member has signed. */
     public Checkpoint cosigned(Checkpoint own) throws IOException {
-        return new Cosigning(group, channels, roster).collect(own);
+        return new QuorumSigner(group, channels, peerDirectory).collect(own);
     }
 
     /** Completes once this member has applied everything that was committed anywhere before the call. */
@@ -458,7 +470,7 @@ public final class RaftMember implements AutoCloseable {
     /** Age of the block at a height, or of this member's newest block if that is lower; 0 if it cannot be read. */
     public long ageMillis(long height) {
         Engine engine = database.engine();
-        long blocks = Math.min(height + 1, CatchUp.blocks(engine));
+        long blocks = Math.min(height + 1, BlockTransfer.blocks(engine));
         try {
             long now = options.environment().clock().micros();
             return blocks == 0 ? 0 : Math.max(0, now - engine.pointAt(blocks).timestamp()) / 1000;
@@ -483,12 +495,12 @@ public final class RaftMember implements AutoCloseable {
      * listed with what is known of it.
      */
     public List<MemberStatus> members() {
-        return roster.members();
+        return peerDirectory.members();
     }
 
     /** As {@link #members}, at once and a few seconds old. */
     public List<MemberStatus> recentMembers() {
-        return roster.newest();
+        return peerDirectory.newest();
     }
 
     /**
@@ -498,7 +510,7 @@ public final class RaftMember implements AutoCloseable {
      * @param erasure the result of {@link BlockDb#erase} on this member
      */
     public List<MemberErasure> awaitErased(Commit erasure, Duration patience) {
-        return erasures.await(erasure.sequence() + erasure.entries() - 1, patience.toMillis());
+        return erasureTracker.await(erasure.sequence() + erasure.entries() - 1, patience.toMillis());
     }
 
     /**
@@ -527,9 +539,9 @@ public final class RaftMember implements AutoCloseable {
     }
 
     void stopServing() {
-        entrance.stop("this server is stopping");
+        joiner.stop("this server is stopping");
         try {
-            membership.handOver(true);
+            membership.transferLeadership(true);
         } catch (IOException e) {
             LOG.info("no other member took the lead; they elect a leader once this member has stopped");
             LOG.debug("handing over failed", e);
@@ -539,7 +551,7 @@ public final class RaftMember implements AutoCloseable {
 
     void stopThreads() {
         threads.stop();
-        channels.closeLines();
+        channels.closeStreams();
         threads.awaitWorkers();
     }
 }

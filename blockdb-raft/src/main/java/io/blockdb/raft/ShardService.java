@@ -4,7 +4,7 @@ import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.raft.calls.Calls;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.raft.calls.Voter;
-import io.blockdb.raft.placement.Whereabouts;
+import io.blockdb.raft.placement.ShardLocator;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.time.Duration;
@@ -31,7 +31,7 @@ public final class ShardService<T> {
     private final BiFunction<Integer, RaftMember, T> implementation;
     private final Duration patience;
     private final LocalReplicas local;
-    private final Whereabouts whereabouts;
+    private final ShardLocator locator;
     private final Calls calls;
 
     /**
@@ -51,19 +51,19 @@ public final class ShardService<T> {
             BiFunction<Integer, RaftMember, T> implementation,
             Duration patience,
             LocalReplicas local,
-            Whereabouts whereabouts,
+            ShardLocator locator,
             Calls calls) {
         this.type = type;
         this.implementation = implementation;
         this.patience = patience;
         this.local = local;
-        this.whereabouts = whereabouts;
+        this.locator = locator;
         this.calls = calls;
     }
 
     /** The same service for calls that wait another time for an answer. */
     public ShardService<T> within(Duration other) {
-        return new ShardService<>(type, implementation, other, local, whereabouts, calls);
+        return new ShardService<>(type, implementation, other, local, locator, calls);
     }
 
     /** Answers the calls of other members for a shard, whenever this server holds it. */
@@ -111,13 +111,13 @@ public final class ShardService<T> {
                         && !Thread.currentThread().isInterrupted();
                 attempt++) {
             RaftMember member = local.acquire(shard);
-            List<Voter> holders = member == null ? whereabouts.holders(shard) : List.of();
+            List<Voter> holders = member == null ? locator.holders(shard) : List.of();
             try {
                 if (member != null) {
                     return call.on(implementation.apply(shard, member));
                 }
                 if (!holders.isEmpty()) {
-                    return whereabouts.callWhileItAnswers(
+                    return locator.callWhileReachable(
                             holders.get(attempt % holders.size()),
                             shard,
                             holder -> call.on(calls.at(holder, type, shard, patience)));

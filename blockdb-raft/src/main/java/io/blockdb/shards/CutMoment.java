@@ -6,18 +6,18 @@ import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Snapshot;
-import io.blockdb.service.At;
+import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Matches;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
-import io.blockdb.service.Place;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Replica;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -31,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * All shards at a cut.
  *
  * @param first shard 0, which knows the names of the authors
- * @param values as {@link At#values}
+ * @param values as {@link ReadPoint#values}
  */
-record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implements Moment {
+record CutMoment(CrossShardReads reads, Replica first, Cut cut, IntConsumer values) implements Moment {
     /** Makes a read at a cut that a client has chosen. */
     static <T> T existing(Task<T> read) throws IOException {
         try {
@@ -48,24 +48,26 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
      *
      * @param block its block, if that is known already
      */
-    static Entry entry(Reads reads, Replica first, Revision revision, @Nullable BlockInfo block, Detail detail)
+    static Entry entry(
+            CrossShardReads reads, Replica first, Revision revision, @Nullable BlockInfo block, EntryDetail detail)
             throws IOException {
         String ledger = reads.ledgerOf(revision.table(), revision.key());
-        if (revision.sequence() < 0 || !detail.has(Detail.PLACE)) {
+        if (revision.sequence() < 0 || !detail.has(EntryDetail.PLACE)) {
             return new Entry(revision, ledger, null, null);
         }
-        if (block != null && !detail.has(Detail.AUTHOR)) {
-            return new Entry(revision, ledger, Place.of(block), null);
+        if (block != null && !detail.has(EntryDetail.AUTHOR)) {
+            return new Entry(revision, ledger, BlockRef.of(block), null);
         }
         Source.Origin origin = reads.origin(revision.table(), revision.key(), revision.sequence());
         return new Entry(
                 revision,
                 ledger,
-                Place.of(origin.block()),
-                detail.has(Detail.AUTHOR) ? Entry.Author.of(origin.author(), first) : null);
+                BlockRef.of(origin.block()),
+                detail.has(EntryDetail.AUTHOR) ? Entry.Author.of(origin.author(), first) : null);
     }
 
-    private Entry entry(TableName table, Row row, @Nullable BlockInfo block, Detail detail) throws IOException {
+    private Entry entry(TableName table, ShardRow row, @Nullable BlockInfo block, EntryDetail detail)
+            throws IOException {
         values.accept(row.leftOut());
         return entry(reads, first, reads.revision(table, row), block, detail);
     }
@@ -83,20 +85,24 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
     }
 
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         TableName checked = ofClients(table);
-        Reads.Found found = existing(() -> Optional.ofNullable(reads.find(checked, key, cut)))
+        CrossShardReads.LocatedRow found = existing(() -> Optional.ofNullable(reads.find(checked, key, cut)))
                 .orElse(null);
         return found == null ? null : entry(table, found.row(), found.block(), detail);
     }
 
     @Override
-    public Entries scan(Scan scan) throws IOException {
-        Listing listing = new Listing(
-                ofClients(scan.table()), scan.range(), scan.reverse(), scan.detail() == Detail.KEY, scan.expired());
-        MergedRows rows = existing(() -> reads.list(listing, scan.expected(), cut));
-        return new Entries() {
-            private @Nullable Row row;
+    public ScanCursor scan(StoreScan scan) throws IOException {
+        ShardScanSpec spec = new ShardScanSpec(
+                ofClients(scan.table()),
+                scan.range(),
+                scan.reverse(),
+                scan.detail() == EntryDetail.KEY,
+                scan.expired());
+        MergedRows rows = existing(() -> reads.list(spec, scan.expected(), cut));
+        return new ScanCursor() {
+            private @Nullable ShardRow row;
 
             @Override
             public boolean next() throws IOException {
@@ -137,29 +143,29 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
 
     /** Each shard stops at the query's limit of entries to read. */
     @Override
-    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
         TableName table = ofClients(query.table());
-        Searches.Page found = reads.search(query, cut, goingOn);
-        List<Matches.Hit> hits = found.hits().stream()
-                .map(hit -> new Matches.Hit(
+        CrossShardSearch.Page found = reads.search(query, cut, goingOn);
+        List<SearchResultPage.Hit> hits = found.hits().stream()
+                .map(hit -> new SearchResultPage.Hit(
                         hit.row().key(),
                         hit.row().sequence(),
                         hit.position(),
                         () -> entry(table, hit.row(), null, detail)))
                 .toList();
-        return new Matches(hits, found.next(), found.rest());
+        return new SearchResultPage(hits, found.next(), found.rest());
     }
 
     @Override
     public History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException {
-        Source.Span span = new Source.Span(ofClients(table), key, from, countMax, bytesMax);
+        Source.HistoryRange span = new Source.HistoryRange(ofClients(table), key, from, countMax, bytesMax);
         Source.History page = existing(() -> reads.history(span, cut));
         List<Entry> revisions = new ArrayList<>();
-        for (Source.Past past : page.revisions()) {
+        for (Source.HistoryRow past : page.revisions()) {
             revisions.add(new Entry(
                     past.row().revision(table),
                     reads.ledgerOf(table, key),
-                    Place.of(past.origin().block()),
+                    BlockRef.of(past.origin().block()),
                     Entry.Author.of(past.origin().author(), first)));
         }
         return new History(revisions, page.next());
@@ -167,10 +173,10 @@ record CutMoment(Reads reads, Replica first, Cut cut, IntConsumer values) implem
 
     @Override
     public List<Table> tables(boolean sizes) throws IOException {
-        List<Reads.Table> found = existing(() -> reads.tables(sizes, cut));
+        List<CrossShardReads.Table> found = existing(() -> reads.tables(sizes, cut));
         Snapshot rules = firstShard();
         List<Table> tables = new ArrayList<>();
-        for (Reads.Table table : found) {
+        for (CrossShardReads.Table table : found) {
             tables.add(new Table(
                     table.info(),
                     sizes ? table.size() : null,

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param current completes once the replica has everything that was committed before
  */
-record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<Void>> current, Router router)
+record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<Void>> current, ShardRouter router)
         implements Participant {
     /** How long a batch waits for open parts. */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -43,43 +43,44 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     private static final Duration END_PATIENCE = Duration.ofMillis(40);
 
     @Override
-    public Commit write(Share share) throws IOException {
-        return write(share, holder -> false);
+    public Commit write(ShardReadWriteSet readWriteSet) throws IOException {
+        return write(readWriteSet, holder -> false);
     }
 
     @Override
-    public CommitRecord.Part prepare(Share share, Operation.Prepare step) throws IOException {
-        Commit commit = write(share.endingWith(step), holder -> holder.isOlderThan(step.age(), step.transaction()));
+    public CommitRecord.Part prepare(ShardReadWriteSet readWriteSet, Operation.Prepare step) throws IOException {
+        Commit commit =
+                write(readWriteSet.endingWith(step), holder -> holder.isOlderThan(step.age(), step.transaction()));
         OpenPart part = database.shard().prepared(commit.sequence() + commit.entries() - 1);
         return new CommitRecord.Part(router.layout().ledger(shard), part.sequence(), part.entries(), part.digest());
     }
 
     @Override
-    public Commit decide(Share share, Operation.Decide step, long age) throws IOException {
+    public Commit decide(ShardReadWriteSet readWriteSet, Operation.Decide step, long age) throws IOException {
         return write(
-                share.endingWith(step),
+                readWriteSet.endingWith(step),
                 holder -> !step.parts().isEmpty() && holder.isOlderThan(age, step.transaction()));
     }
 
     @Override
     public void end(Operation.EndPart step, boolean urgent) throws IOException {
         if (urgent) {
-            write(Share.of(step));
+            write(ShardReadWriteSet.of(step));
             return;
         }
         try {
             Task.await(database.shard().endWithNext(step, END_PATIENCE));
         } catch (LockedException blockIsFull) {
-            write(Share.of(step));
+            write(ShardReadWriteSet.of(step));
         }
     }
 
     /** Only older transactions wait for younger ones, so no circle of them waits. */
-    private Commit write(Share share, Predicate<OpenPart> givesWay) throws IOException {
+    private Commit write(ShardReadWriteSet readWriteSet, Predicate<OpenPart> givesWay) throws IOException {
         long deadline = System.nanoTime() + WAIT_NANOS;
         for (; ; ) {
             try {
-                return propose(share);
+                return propose(readWriteSet);
             } catch (LockedException e) {
                 OpenPart holder = e.holder();
                 boolean gone = holder == null
@@ -102,8 +103,13 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /** Proposes a batch once, and does not wait for locks. */
-    Commit propose(Share share) throws IOException {
-        return database.shard().write(share.author(), share.operations(), share.conditions(), share.requestId());
+    Commit propose(ShardReadWriteSet readWriteSet) throws IOException {
+        return database.shard()
+                .write(
+                        readWriteSet.author(),
+                        readWriteSet.operations(),
+                        readWriteSet.conditions(),
+                        readWriteSet.requestId());
     }
 
     private boolean awaitEnd(OpenPart part, long deadline) throws IOException {
@@ -139,8 +145,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /** Asks the home of a part. If that has decided, ends the part and returns the decision. */
-    Optional<Ending> endIfDecided(OpenPart part) throws IOException {
-        Optional<Ending> decided =
+    Optional<OutcomeEntry> endIfDecided(OpenPart part) throws IOException {
+        Optional<OutcomeEntry> decided =
                 router.step(router.layout().shardOf(part.home()), home -> home.outcome(part.transaction()));
         if (decided.isPresent() && open(part.transaction()) != null) {
             end(new Operation.EndPart(part.transaction(), decided.get().forParts()), true);
@@ -149,13 +155,13 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     /** As {@link #endIfDecided(OpenPart)} for several parts at once. */
-    List<Optional<Ending>> endIfDecided(List<OpenPart> parts) throws IOException {
+    List<Optional<OutcomeEntry>> endIfDecided(List<OpenPart> parts) throws IOException {
         return router.each(IntStream.range(0, parts.size()).boxed().toList(), i -> endIfDecided(parts.get(i)));
     }
 
     /** Has the home of a part decide now, and ends the part. */
     void recover(OpenPart part) throws IOException {
-        Ending decided = router.step(
+        OutcomeEntry decided = router.step(
                         router.layout().shardOf(part.home()),
                         home -> home.abort(part.transaction(), "its coordinator did not commit it in time"))
                 .orElseThrow();
@@ -167,8 +173,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public Optional<Ending> outcome(String transaction) throws IOException {
-        Optional<Ending> known = applied(transaction);
+    public Optional<OutcomeEntry> outcome(String transaction) throws IOException {
+        Optional<OutcomeEntry> known = applied(transaction);
         if (known.isPresent()) {
             return known;
         }
@@ -176,11 +182,11 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
         return applied(transaction);
     }
 
-    private Optional<Ending> applied(String transaction) throws IOException {
+    private Optional<OutcomeEntry> applied(String transaction) throws IOException {
         Revision entry = database.shard().outcome(transaction);
         return entry == null
                 ? Optional.empty()
-                : Optional.of(new Ending(
+                : Optional.of(new OutcomeEntry(
                         shard,
                         Objects.requireNonNull(database.transactions().outcome(transaction)),
                         database.blockOf(entry.sequence()),
@@ -188,10 +194,10 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public Optional<Ending> abort(String transaction, String reason) throws IOException {
+    public Optional<OutcomeEntry> abort(String transaction, String reason) throws IOException {
         try {
             if (applied(transaction).isEmpty()) {
-                propose(Share.of(new Operation.EndTransaction(transaction, false, reason)));
+                propose(ShardReadWriteSet.of(new Operation.EndTransaction(transaction, false, reason)));
             }
         } catch (RefusedException e) {
             if (e.reason() != Reason.TRANSACTION_ENDED && e.reason() != Reason.LOCKED) {
@@ -208,12 +214,13 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
     }
 
     @Override
-    public Optional<String> earlier(Share share) throws IOException {
+    public Optional<String> earlier(ShardReadWriteSet readWriteSet) throws IOException {
         awaitCurrent();
         ShardLedger ledger = database.shard();
-        long sequence = share.requestId() == null ? -1 : ledger.request(share.author(), share.requestId());
+        long sequence =
+                readWriteSet.requestId() == null ? -1 : ledger.request(readWriteSet.author(), readWriteSet.requestId());
         if (sequence < 0
-                && share.operations().get(0) instanceof Operation.Put put
+                && readWriteSet.operations().get(0) instanceof Operation.Put put
                 && ledger.table(put.table()).policy() == TablePolicy.WRITE_ONCE) {
             sequence = database.snapshot().newestSequence(put.table(), put.key());
         }
@@ -222,7 +229,8 @@ record LocalParticipant(int shard, BlockDb database, Supplier<CompletableFuture<
 
     @Override
     public boolean wrote(String transaction, List<Operation> operations) throws IOException {
-        Ending ending = outcome(transaction).orElse(null);
-        return ending != null && database.shard().holds(ending.outcome().sequence() - operations.size(), operations);
+        OutcomeEntry outcomeEntry = outcome(transaction).orElse(null);
+        return outcomeEntry != null
+                && database.shard().holds(outcomeEntry.outcome().sequence() - operations.size(), operations);
     }
 }

@@ -88,9 +88,9 @@ record LocalSource(LocalParticipant replica) implements Source {
         Snapshot base = snapshot(cut);
         Set<TableName> lateTables = new HashSet<>();
         List<OpenPart> parts = replica.writing(read, base);
-        List<Optional<Ending>> decisions = replica.endIfDecided(parts);
+        List<Optional<OutcomeEntry>> decisions = replica.endIfDecided(parts);
         for (int i = 0; i < parts.size(); i++) {
-            Ending decided = decisions.get(i).orElse(null);
+            OutcomeEntry decided = decisions.get(i).orElse(null);
             if (decided != null
                     && decided.outcome().committed()
                     && decided.block().height() <= cut.height(decided.shard())) {
@@ -147,11 +147,13 @@ record LocalSource(LocalParticipant replica) implements Source {
     }
 
     @Override
-    public Optional<Reads.Found> find(TableName table, byte[] key, @Nullable Cut cut) throws IOException {
-        Row row = row(moment(table, new Footprint().addRead(table, key), cut).of(key), table, key, VALUE_BYTES_MAX);
+    public Optional<CrossShardReads.LocatedRow> find(TableName table, byte[] key, @Nullable Cut cut)
+            throws IOException {
+        ShardRow row =
+                row(moment(table, new Footprint().addRead(table, key), cut).of(key), table, key, VALUE_BYTES_MAX);
         return row == null
                 ? Optional.empty()
-                : Optional.of(new Reads.Found(row, database().blockOf(row.sequence())));
+                : Optional.of(new CrossShardReads.LocatedRow(row, database().blockOf(row.sequence())));
     }
 
     private static Snapshot limited(Snapshot snapshot, long bytesMax) {
@@ -162,29 +164,30 @@ record LocalSource(LocalParticipant replica) implements Source {
         });
     }
 
-    private static @Nullable Row row(Snapshot snapshot, TableName table, byte[] key, long bytesMax) throws IOException {
+    private static @Nullable ShardRow row(Snapshot snapshot, TableName table, byte[] key, long bytesMax)
+            throws IOException {
         try {
             Revision revision = limited(snapshot, bytesMax).find(table, key);
-            return revision == null ? null : Row.of(revision);
+            return revision == null ? null : ShardRow.of(revision);
         } catch (LargeValueException e) {
-            return new Row(key, snapshot.newestSequence(table, key), null, e.length, 0, -1);
+            return new ShardRow(key, snapshot.newestSequence(table, key), null, e.length, 0, -1);
         }
     }
 
-    private static Row row(Cursor cursor, boolean keyOnly) throws IOException {
+    private static ShardRow row(Cursor cursor, boolean keyOnly) throws IOException {
         try {
             return keyOnly
-                    ? new Row(cursor.key(), cursor.sequence(), null, 0, cursor.expiresAt(), -1)
-                    : Row.of(cursor.revision());
+                    ? new ShardRow(cursor.key(), cursor.sequence(), null, 0, cursor.expiresAt(), -1)
+                    : ShardRow.of(cursor.revision());
         } catch (LargeValueException e) {
-            return new Row(cursor.key(), cursor.sequence(), null, e.length, 0, -1);
+            return new ShardRow(cursor.key(), cursor.sequence(), null, e.length, 0, -1);
         }
     }
 
     @Override
-    public Row fetch(TableName table, byte[] key, long sequence) throws IOException {
+    public ShardRow fetch(TableName table, byte[] key, long sequence) throws IOException {
         awaitEntry(sequence);
-        return Row.of(Objects.requireNonNull(
+        return ShardRow.of(Objects.requireNonNull(
                 database().snapshotAtSequence(sequence + 1).withExpired().find(table, key)));
     }
 
@@ -207,36 +210,36 @@ record LocalSource(LocalParticipant replica) implements Source {
     }
 
     @Override
-    public History history(Span span, Cut cut) throws IOException {
+    public History history(HistoryRange span, Cut cut) throws IOException {
         HistoryPage page = moment(span.table(), new Footprint().addRead(span.table(), span.key()), cut)
                 .of(span.key())
                 .history(span.table(), span.key(), span.from(), span.countMax(), span.bytesMax());
-        List<Past> revisions = new ArrayList<>();
+        List<HistoryRow> revisions = new ArrayList<>();
         for (Revision revision : page.revisions()) {
-            revisions.add(new Past(Row.of(revision), origin(revision.sequence())));
+            revisions.add(new HistoryRow(ShardRow.of(revision), origin(revision.sequence())));
         }
         return new History(revisions, page.next());
     }
 
     @Override
-    public Page list(Listing listing, int limit, @Nullable Cut cut) throws IOException {
-        TableName table = listing.table();
-        Moment moment = moment(table, new Footprint().addRead(table, listing.range()), cut);
-        UnaryOperator<Snapshot> seen = listing.expired() ? Snapshot::withExpired : UnaryOperator.identity();
+    public Page list(ShardScanSpec spec, int limit, @Nullable Cut cut) throws IOException {
+        TableName table = spec.table();
+        Moment moment = moment(table, new Footprint().addRead(table, spec.range()), cut);
+        UnaryOperator<Snapshot> seen = spec.expired() ? Snapshot::withExpired : UnaryOperator.identity();
         Deque<byte[]> late = new ArrayDeque<>(moment.late.keySet().stream()
-                .filter(listing.range()::contains)
-                .sorted(listing.order())
+                .filter(spec.range()::contains)
+                .sorted(spec.order())
                 .toList());
-        List<Row> rows = new ArrayList<>();
-        try (Cursor cursor = limited(seen.apply(moment.base), VALUE_BYTES_MAX).cursor(table, listing.range())) {
-            boolean valid = listing.reverse() ? cursor.last() : cursor.first();
+        List<ShardRow> rows = new ArrayList<>();
+        try (Cursor cursor = limited(seen.apply(moment.base), VALUE_BYTES_MAX).cursor(table, spec.range())) {
+            boolean valid = spec.reverse() ? cursor.last() : cursor.first();
             for (long bytes = 0; (valid || !late.isEmpty()) && rows.size() < limit && bytes < PAGE_BYTES_MAX; ) {
-                int order = late.isEmpty() ? 1 : !valid ? -1 : listing.order().compare(late.element(), cursor.key());
-                Row row = order > 0
-                        ? row(cursor, listing.keysOnly())
+                int order = late.isEmpty() ? 1 : !valid ? -1 : spec.order().compare(late.element(), cursor.key());
+                ShardRow row = order > 0
+                        ? row(cursor, spec.keysOnly())
                         : row(seen.apply(moment.of(late.element())), table, late.remove(), VALUE_BYTES_MAX);
                 if (order >= 0) {
-                    valid = listing.reverse() ? cursor.previous() : cursor.next();
+                    valid = spec.reverse() ? cursor.previous() : cursor.next();
                 }
                 if (row != null) {
                     rows.add(row);
@@ -248,21 +251,22 @@ record LocalSource(LocalParticipant replica) implements Source {
     }
 
     @Override
-    public Searches.Result search(Question question, byte @Nullable [] after, Cut cut) throws IOException {
+    public CrossShardSearch.Result search(BasicQuery question, byte @Nullable [] after, Cut cut) throws IOException {
         return inquire(question.query(), after, cut, new Deadline(Shards.READ_PATIENCE))
                 .result();
     }
 
     @Override
-    public Searches.Answer inquire(Inquiry inquiry, byte @Nullable [] after, Cut cut) throws IOException {
+    public CrossShardSearch.Answer inquire(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut) throws IOException {
         return inquire(inquiry.query(), after, cut, new Deadline(Shards.READ_PATIENCE));
     }
 
-    Searches.Answer inquire(Query query, byte @Nullable [] after, Cut cut, Runnable goingOn) throws IOException {
+    CrossShardSearch.Answer inquire(Query query, byte @Nullable [] after, Cut cut, Runnable goingOn)
+            throws IOException {
         Moment moment = moment(query.table(), new Footprint().addRead(query.table(), KeyRange.all()), cut);
         if (query.isCounting() || query.isGrouped()) {
             Hits all = moment.base.search(query.after(query.isGrouped() ? after : null), goingOn, moment.late);
-            return Searches.Answer.of(List.of(), all.next(), all);
+            return CrossShardSearch.Answer.of(List.of(), all.next(), all);
         }
         boolean ordered = !query.order().isBlank();
         byte[] start = after == null || ordered
@@ -273,7 +277,7 @@ record LocalSource(LocalParticipant replica) implements Source {
         NavigableMap<byte[], byte[]> keys = new TreeMap<>(Arrays::compareUnsigned);
         byte[] reached = null;
         for (Hits.Hit hit : hits.hits()) {
-            reached = ordered ? hit.position() : Searches.marked(AMONG_OTHERS, hit.position());
+            reached = ordered ? hit.position() : CrossShardSearch.marked(AMONG_OTHERS, hit.position());
             if (!moment.late.containsKey(hit.key())) {
                 keys.put(reached, hit.key());
             }
@@ -282,10 +286,10 @@ record LocalSource(LocalParticipant replica) implements Source {
         for (byte[] key : moment.late.keySet()) {
             Hits.Hit hit = match(query, moment.of(key), key);
             if (hit != null) {
-                keys.put(ordered ? hit.position() : Searches.marked(AMONG_LATE, key), key);
+                keys.put(ordered ? hit.position() : CrossShardSearch.marked(AMONG_LATE, key), key);
             }
         }
-        return Searches.Answer.of(
+        return CrossShardSearch.Answer.of(
                 hits(moment, query.table(), after == null ? keys : keys.tailMap(after, false)),
                 hits.complete() ? null : reached,
                 hits);
@@ -296,21 +300,21 @@ record LocalSource(LocalParticipant replica) implements Source {
         return revision == null ? null : query.match(revision);
     }
 
-    private static List<Searches.Hit> hits(Moment moment, TableName table, Map<byte[], byte[]> keysByPosition)
+    private static List<CrossShardSearch.Hit> hits(Moment moment, TableName table, Map<byte[], byte[]> keysByPosition)
             throws IOException {
-        List<Searches.Hit> hits = new ArrayList<>();
+        List<CrossShardSearch.Hit> hits = new ArrayList<>();
         long bytes = 0;
         for (Map.Entry<byte[], byte[]> key : keysByPosition.entrySet()) {
-            Row row = Objects.requireNonNull(row(
+            ShardRow row = Objects.requireNonNull(row(
                     moment.of(key.getValue()), table, key.getValue(), bytes < PAGE_BYTES_MAX ? VALUE_BYTES_MAX : 0));
-            hits.add(new Searches.Hit(row, key.getKey()));
+            hits.add(new CrossShardSearch.Hit(row, key.getKey()));
             bytes += row.size();
         }
         return hits;
     }
 
     @Override
-    public List<Reads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException {
+    public List<CrossShardReads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException {
         Set<TableInfo> found = new LinkedHashSet<>();
         Moment moment = moment(TableName.DEFAULT, new Footprint().addReadOfAll(), cut);
         found.addAll(moment.base.tables());
@@ -318,10 +322,10 @@ record LocalSource(LocalParticipant replica) implements Source {
                 .filter(name -> found.stream().noneMatch(known -> known.name().equals(name)))
                 .map(database().shard()::table)
                 .toList());
-        List<Reads.Table> tables = new ArrayList<>();
+        List<CrossShardReads.Table> tables = new ArrayList<>();
         for (TableInfo table : found) {
-            tables.add(
-                    new Reads.Table(table, sizes ? TableSize.of(database(), table.name()) : new TableSize(0, false)));
+            tables.add(new CrossShardReads.Table(
+                    table, sizes ? TableSize.of(database(), table.name()) : new TableSize(0, false)));
         }
         return tables;
     }

@@ -11,69 +11,69 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a {@link Listing} from all shards, in order. It holds one page of each shard, and nothing open.
+ * The keys of a {@link ShardScanSpec} from all shards, in order. It holds one page of each shard, and nothing open.
  *
  * <p>Threading: one thread at a time.
  */
 public final class MergedRows {
     private static final int PAGE_MIN = 8;
 
-    private final Router router;
-    private final Listing listing;
+    private final ShardRouter router;
+    private final ShardScanSpec spec;
     private final @Nullable Cut cut;
     private final int pageRows;
     private final List<Condition.RangeUnchanged> snapshots = new ArrayList<>();
-    private final PriorityQueue<Place> places;
+    private final PriorityQueue<ShardCursor> places;
 
-    private record Place(int shard, Source.Page page, int index) {
-        Row row() {
+    private record ShardCursor(int shard, Source.Page page, int index) {
+        ShardRow row() {
             return page.rows().get(index);
         }
     }
 
     /** @param expected about how many rows will be read */
-    MergedRows(Router router, Listing listing, int expected, @Nullable Cut cut) throws IOException {
+    MergedRows(ShardRouter router, ShardScanSpec spec, int expected, @Nullable Cut cut) throws IOException {
         this.router = router;
-        this.listing = listing;
+        this.spec = spec;
         this.cut = cut;
         this.pageRows = PAGE_MIN + 2 * expected / router.layout().count();
         this.places =
-                new PriorityQueue<>(Comparator.comparing(place -> place.row().key(), listing.order()));
-        for (Place first : router.each(router.all(), shard -> read(shard, listing))) {
-            snapshots.add(new Condition.RangeUnchanged(
-                    listing.table(), listing.range(), first.page.entries(), first.page.time()));
+                new PriorityQueue<>(Comparator.comparing(cursor -> cursor.row().key(), spec.order()));
+        for (ShardCursor first : router.each(router.all(), shard -> read(shard, spec))) {
+            snapshots.add(
+                    new Condition.RangeUnchanged(spec.table(), spec.range(), first.page.entries(), first.page.time()));
             offer(first);
         }
     }
 
-    private Place read(int shard, Listing rest) throws IOException {
-        return new Place(shard, router.read(shard, source -> source.list(rest, pageRows, cut)), 0);
+    private ShardCursor read(int shard, ShardScanSpec rest) throws IOException {
+        return new ShardCursor(shard, router.read(shard, source -> source.list(rest, pageRows, cut)), 0);
     }
 
-    private void offer(Place place) {
-        if (place.index < place.page.rows().size()) {
-            places.add(place);
+    private void offer(ShardCursor cursor) {
+        if (cursor.index < cursor.page.rows().size()) {
+            places.add(cursor);
         }
     }
 
     /** The row that {@link #next} will return. */
-    public @Nullable Row peek() {
+    public @Nullable ShardRow peek() {
         return places.isEmpty() ? null : places.element().row();
     }
 
     /** The next row, or null at the end. */
-    public @Nullable Row next() throws IOException {
-        Place place = places.peek();
-        if (place == null) {
+    public @Nullable ShardRow next() throws IOException {
+        ShardCursor cursor = places.peek();
+        if (cursor == null) {
             return null;
         }
-        boolean turns = place.index + 1 == place.page.rows().size() && place.page.more();
-        Place following = turns
-                ? read(place.shard, listing.after(place.row().key()))
-                : new Place(place.shard, place.page, place.index + 1);
+        boolean turns = cursor.index + 1 == cursor.page.rows().size() && cursor.page.more();
+        ShardCursor following = turns
+                ? read(cursor.shard, spec.after(cursor.row().key()))
+                : new ShardCursor(cursor.shard, cursor.page, cursor.index + 1);
         places.remove();
         offer(following);
-        return place.row();
+        return cursor.row();
     }
 
     void clear() {

@@ -11,17 +11,17 @@ import java.util.Optional;
 /** The writes of one shard, and its side of two-phase commit. Every call but {@link #write} can be repeated. */
 interface Participant {
     /** Writes a batch of this shard alone. Waits for open parts that are in the way. */
-    Commit write(Share share) throws IOException;
+    Commit write(ShardReadWriteSet readWriteSet) throws IOException;
 
     /**
      * Opens a part.
      *
      * @throws LockedException if an older transaction is in the way; it waits for younger ones
      */
-    CommitRecord.Part prepare(Share share, Operation.Prepare step) throws IOException;
+    CommitRecord.Part prepare(ShardReadWriteSet readWriteSet, Operation.Prepare step) throws IOException;
 
     /** Commits a transaction whose home this is. Meets other transactions as {@link #prepare} does. */
-    Commit decide(Share share, Operation.Decide step, long age) throws IOException;
+    Commit decide(ShardReadWriteSet readWriteSet, Operation.Decide step, long age) throws IOException;
 
     /**
      * Ends a part.
@@ -31,16 +31,16 @@ interface Participant {
     void end(Operation.EndPart step, boolean urgent) throws IOException;
 
     /** How a transaction has ended here by now. */
-    Optional<Ending> outcome(String transaction) throws IOException;
+    Optional<OutcomeEntry> outcome(String transaction) throws IOException;
 
     /** Aborts a transaction here unless it has ended, and returns how it has. Empty if it has an open part here. */
-    Optional<Ending> abort(String transaction, String reason) throws IOException;
+    Optional<OutcomeEntry> abort(String transaction, String reason) throws IOException;
 
     /** Whether an author has used a request id here within its lifetime. */
     boolean knowsRequest(String author, byte[] requestId) throws IOException;
 
     /** The transaction that a share may repeat: that of its request id, or that of its first write-once key. */
-    Optional<String> earlier(Share share) throws IOException;
+    Optional<String> earlier(ShardReadWriteSet readWriteSet) throws IOException;
 
     /** Whether a transaction that has written as many entries here has written these operations. */
     boolean wrote(String transaction, List<Operation> operations) throws IOException;

@@ -40,9 +40,9 @@ public final class ShardTransaction {
     private static final long ABSENT = -1;
     private static final int SCANNED_USUALLY = 100;
 
-    private final Router router;
-    private final Coordinator coordinator;
-    private final Reads reads;
+    private final ShardRouter router;
+    private final TwoPhaseCoordinator coordinator;
+    private final CrossShardReads reads;
     private final Function<TableName, TablePolicy> policies;
     private final String id;
     private final String author;
@@ -74,8 +74,8 @@ public final class ShardTransaction {
     public record Entry(Revision revision, @Nullable BlockInfo block) {}
 
     ShardTransaction(
-            Router router,
-            Coordinator coordinator,
+            ShardRouter router,
+            TwoPhaseCoordinator coordinator,
             Function<TableName, TablePolicy> policies,
             String id,
             String author,
@@ -83,7 +83,7 @@ public final class ShardTransaction {
             throws IOException {
         this.router = router;
         this.coordinator = coordinator;
-        this.reads = new Reads(router, coordinator);
+        this.reads = new CrossShardReads(router, coordinator);
         this.policies = policies;
         this.id = id;
         this.author = author;
@@ -101,12 +101,13 @@ public final class ShardTransaction {
         if (own != null) {
             return own.value() == null ? null : new Entry(own, null);
         }
-        Reads.Found found = read(table, key);
+        CrossShardReads.LocatedRow found = read(table, key);
         return found == null ? null : new Entry(reads.revision(table, found.row()), found.block());
     }
 
-    private Reads.@Nullable Found read(TableName table, byte[] key) throws IOException {
-        Reads.Found found = cut == null ? reads.find(table, key, null) : reads.findAsOf(table, key, cut, age);
+    private CrossShardReads.@Nullable LocatedRow read(TableName table, byte[] key) throws IOException {
+        CrossShardReads.LocatedRow found =
+                cut == null ? reads.find(table, key, null) : reads.findAsOf(table, key, cut, age);
         if (cut == null) {
             long sequence = found == null
                     ? ABSENT
@@ -211,8 +212,8 @@ public final class ShardTransaction {
         private Scan(TableName table, KeyRange range) throws IOException {
             this.table = table;
             this.range = range;
-            this.stored =
-                    new MergedRows(router, new Listing(table, range, false, false, cut != null), SCANNED_USUALLY, cut);
+            this.stored = new MergedRows(
+                    router, new ShardScanSpec(table, range, false, false, cut != null), SCANNED_USUALLY, cut);
             this.own = new ArrayDeque<>(written.values().stream()
                     .filter(each -> each.table().equals(table) && range.contains(each.key()))
                     .toList());
@@ -220,7 +221,7 @@ public final class ShardTransaction {
 
         /** The next present key, or null at the end. */
         public @Nullable Revision next() throws IOException {
-            for (Row row; (row = stored.peek()) != null || !own.isEmpty(); ) {
+            for (ShardRow row; (row = stored.peek()) != null || !own.isEmpty(); ) {
                 int order = row == null
                         ? -1
                         : own.isEmpty()
@@ -255,27 +256,27 @@ public final class ShardTransaction {
      * @throws RefusedException with the reason {@code CONDITION_FAILED} if it should be run again
      * @throws OutcomeUnknownException if it may have been committed
      */
-    public @Nullable Committed commit() throws IOException {
-        Split split = new Split(router.layout(), author, null);
+    public @Nullable ShardCommit commit() throws IOException {
+        PartitionedBatch partitioned = new PartitionedBatch(router.layout(), author, null);
         for (Revision each : written.values()) {
             byte[] value = each.value();
-            split.write(
+            partitioned.write(
                     value == null
                             ? new Operation.Delete(each.table(), each.key())
                             : new Operation.Put(each.table(), each.key(), value, each.expiresAt()));
         }
-        seen.values().forEach(split::expect);
+        seen.values().forEach(partitioned::expect);
         for (Scan scan : scans) {
             KeyRange read = scan.read;
             if (read != null) {
-                router.all().forEach(shard -> split.expect(shard, scan.stored.unchanged(shard, read)));
+                router.all().forEach(shard -> partitioned.expect(shard, scan.stored.unchanged(shard, read)));
             }
         }
-        if (!split.writes() && split.shards().size() <= 1 && seen.size() <= 1) {
+        if (!partitioned.writes() && partitioned.shards().size() <= 1 && seen.size() <= 1) {
             return null;
         }
         try {
-            return coordinator.commit(id, age, split);
+            return coordinator.commit(id, age, partitioned);
         } catch (LockedException e) {
             throw new RefusedException(Reason.CONDITION_FAILED, List.of(), String.valueOf(e.getMessage()));
         }

@@ -8,18 +8,18 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.service.At;
+import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Place;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ public final class ShardedStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) {
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
         return Task.start(() -> {
             first().checkRoom();
             Shards all = shards.run();
@@ -63,10 +63,10 @@ public final class ShardedStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Moment> read(At at) {
+    public CompletableFuture<Moment> read(ReadPoint at) {
         return Task.start(() -> {
             Shards all = shards.run();
-            At.Keys keys = at.keys();
+            ReadPoint.Keys keys = at.keys();
             Cut cut = at.cut();
             if (keys != null
                     && keys.list().size() == 1
@@ -87,7 +87,8 @@ public final class ShardedStore implements HostedStore {
     }
 
     /** Reads one key of this member's replica, and blocks no thread. */
-    private CompletableFuture<Moment> readHere(Shards all, int shard, At.Keys key, At at) throws IOException {
+    private CompletableFuture<Moment> readHere(Shards all, int shard, ReadPoint.Keys key, ReadPoint at)
+            throws IOException {
         Replica replica = replicas.apply(shard);
         CompletableFuture<?> current = replica.awaitCurrent(at.consistency(), at.maxLagMillis());
         if (at.consistency() != Consistency.EVENTUAL) {
@@ -97,10 +98,10 @@ public final class ShardedStore implements HostedStore {
         return current.thenCompose(now -> Task.now(() -> new LocalStore(replica).moment(at)));
     }
 
-    private static Cut cut(Shards all, At at) throws IOException {
+    private static Cut cut(Shards all, ReadPoint at) throws IOException {
         Cut cut = at.cut();
         Long micros = at.micros();
-        At.Keys keys = at.keys();
+        ReadPoint.Keys keys = at.keys();
         if (cut != null && cut.heights().size() != all.layout().count()) {
             throw new IllegalArgumentException(
                     "a cut of this cluster has " + all.layout().count() + " heights, but '" + cut + "' has "
@@ -180,7 +181,8 @@ public final class ShardedStore implements HostedStore {
     public boolean knowsRequest(WriteBatch batch) throws IOException {
         Shards all = shards.run();
         byte[] id = batch.requestId();
-        return id != null && all.knowsRequest(Split.of(all.layout(), batch).home(), batch.author(), id);
+        return id != null
+                && all.knowsRequest(PartitionedBatch.of(all.layout(), batch).home(), batch.author(), id);
     }
 
     @Override
@@ -190,17 +192,18 @@ public final class ShardedStore implements HostedStore {
     }
 
     @Override
-    public @Nullable Ended outcome(String transaction) throws IOException {
-        Ending decision = shards.run().decision(transaction);
+    public @Nullable EndedTransaction outcome(String transaction) throws IOException {
+        OutcomeEntry decision = shards.run().decision(transaction);
         return decision == null ? null : ended(decision);
     }
 
     @Override
-    public Ended abort(String transaction, String reason) throws IOException {
+    public EndedTransaction abort(String transaction, String reason) throws IOException {
         return ended(shards.run().settle(transaction, reason));
     }
 
-    private Ended ended(Ending ending) throws IOException {
-        return new Ended(ending.outcome(), ledgers().get(ending.shard()), Place.of(ending.block()));
+    private EndedTransaction ended(OutcomeEntry outcomeEntry) throws IOException {
+        return new EndedTransaction(
+                outcomeEntry.outcome(), ledgers().get(outcomeEntry.shard()), BlockRef.of(outcomeEntry.block()));
     }
 }

@@ -6,13 +6,13 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.db.Transaction;
 import io.blockdb.db.Transactions;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Replica;
+import io.blockdb.service.ScanCursor;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -40,15 +40,15 @@ final class ShardedTx implements Tx {
     }
 
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         ShardTransaction.Entry found = transaction.find(table, key);
         return found == null ? null : CutMoment.entry(all.reads(), first, found.revision(), found.block(), detail);
     }
 
     @Override
-    public Entries scan(TableName table, KeyRange range, Detail detail) throws IOException {
+    public ScanCursor scan(TableName table, KeyRange range, EntryDetail detail) throws IOException {
         ShardTransaction.Scan scan = transaction.scan(table, range);
-        return new Entries() {
+        return new ScanCursor() {
             private @Nullable Revision revision;
 
             @Override
@@ -101,15 +101,15 @@ final class ShardedTx implements Tx {
 
     /** The rights are in shard 0, which has no order with the other ledgers. The caller has just checked them. */
     @Override
-    public CompletableFuture<@Nullable Written> commit(List<Condition.Unchanged> rights, Executor answers)
+    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)
             throws IOException {
         first.checkRoom();
-        return all.<@Nullable Written>start(() -> {
+        return all.<@Nullable WriteResult>start(() -> {
             try (locks) {
                 for (Revision entry : transaction.written()) {
                     Task.await(locks.lockAsync(entry.table(), entry.key()));
                 }
-                Committed committed = transaction.commit();
+                ShardCommit committed = transaction.commit();
                 locks.commit();
                 return committed == null ? null : committed.in(all.layout());
             }

@@ -13,10 +13,10 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
-import io.blockdb.raft.Replicas;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardService.Call;
-import io.blockdb.raft.calls.Blocking;
+import io.blockdb.raft.ShardedMember;
+import io.blockdb.raft.calls.BlockingCalls;
 import io.blockdb.raft.calls.NotServedException;
 import java.io.IOException;
 import java.time.Duration;
@@ -41,27 +41,27 @@ public final class Shards {
 
     static final Duration READ_PATIENCE = Duration.ofSeconds(25);
 
-    private final Replicas replicas;
-    private final Router router = new ClusterRouter();
+    private final ShardedMember replicas;
+    private final ShardRouter router = new ClusterRouter();
     private final ShardService<Participant> participants;
     private final ShardService<Source> sources;
-    private final Coordinator coordinator;
-    private final Reads reads;
+    private final TwoPhaseCoordinator coordinator;
+    private final CrossShardReads reads;
 
     /** Answers the other members until the replicas are closed. */
-    public Shards(Replicas replicas, MemberConfig config) {
+    public Shards(ShardedMember replicas, MemberConfig config) {
         LongSupplier micros = config.options().environment().clock()::micros;
         this.replicas = replicas;
         this.participants = replicas.offer(Participant.class, WRITE_PATIENCE, this::participant);
         this.sources = replicas.offer(
                 Source.class, READ_PATIENCE, (shard, member) -> new LocalSource(participant(shard, member)));
-        this.coordinator = new Coordinator(router, config.nodeId(), micros);
-        this.reads = new Reads(router, coordinator);
-        Recovery recovery = new Recovery(micros);
-        replicas.repeat(() -> recovery.look(led(), System.nanoTime()));
+        this.coordinator = new TwoPhaseCoordinator(router, config.nodeId(), micros);
+        this.reads = new CrossShardReads(router, coordinator);
+        InDoubtResolver resolver = new InDoubtResolver(micros);
+        replicas.repeat(() -> resolver.check(led(), System.nanoTime()));
     }
 
-    private final class ClusterRouter implements Router {
+    private final class ClusterRouter implements ShardRouter {
         @Override
         public ShardLayout layout() throws IOException {
             return replicas.layout();
@@ -73,8 +73,8 @@ public final class Shards {
         }
 
         @Override
-        public Commit write(int shard, Share share) throws IOException {
-            return participants.callOnce(shard, participant -> participant.write(share));
+        public Commit write(int shard, ShardReadWriteSet readWriteSet) throws IOException {
+            return participants.callOnce(shard, participant -> participant.write(readWriteSet));
         }
 
         @Override
@@ -109,17 +109,17 @@ public final class Shards {
     }
 
     /** Where the shards are. */
-    public Replicas replicas() {
+    public ShardedMember replicas() {
         return replicas;
     }
 
-    /** As {@link Replicas#layout}. */
+    /** As {@link ShardedMember#layout}. */
     public ShardLayout layout() throws IOException {
         return replicas.layout();
     }
 
     /** Reads over several shards. */
-    public Reads reads() {
+    public CrossShardReads reads() {
         return reads;
     }
 
@@ -130,30 +130,31 @@ public final class Shards {
 
     /** Runs something that blocks in a thread of its own. */
     public <R extends @Nullable Object> CompletableFuture<R> start(Callable<R> task) {
-        return Blocking.start(router.workers(), task);
+        return BlockingCalls.start(router.workers(), task);
     }
 
     /**
      * As {@link BlockDb#writeAsync}, for a batch whose conditions are about keys. No thread waits for a batch of one shard
      * that this member holds.
      */
-    CompletableFuture<Committed> write(WriteBatch batch, Executor answers) throws IOException {
-        Split split = Split.of(layout(), batch);
-        int home = split.home();
-        RaftMember member = split.parts().isEmpty() ? replicas.acquire(home) : null;
+    CompletableFuture<ShardCommit> write(WriteBatch batch, Executor answers) throws IOException {
+        PartitionedBatch partitioned = PartitionedBatch.of(layout(), batch);
+        int home = partitioned.home();
+        RaftMember member = partitioned.parts().isEmpty() ? replicas.acquire(home) : null;
         if (member == null) {
-            return start(() -> coordinator.write(split));
+            return start(() -> coordinator.write(partitioned));
         }
         // Only shard 0 has the principals.
-        WriteBatch own =
-                home == 0 ? batch : batch.withConditions(split.share(home).conditions());
+        WriteBatch own = home == 0
+                ? batch
+                : batch.withConditions(partitioned.readWriteSet(home).conditions());
         return member.openDatabase()
                 .shard()
                 .writeAsync(own, answers)
                 .whenComplete((commit, failure) -> replicas.release(home))
-                .thenApply(commit -> new Committed(home, commit, null))
+                .thenApply(commit -> new ShardCommit(home, commit, null))
                 .exceptionallyCompose(failure -> failure.getCause() instanceof LockedException
-                        ? start(() -> coordinator.write(split))
+                        ? start(() -> coordinator.write(partitioned))
                         : CompletableFuture.failedFuture(failure));
     }
 
@@ -166,7 +167,8 @@ public final class Shards {
      * Completes once no committed transaction has yet to write a key into this member's replica, which must be current. A
      * read of that one key is linearizable afterwards.
      */
-    CompletableFuture<List<Optional<Ending>>> awaitWritten(int shard, TableName table, byte[] key) throws IOException {
+    CompletableFuture<List<Optional<OutcomeEntry>>> awaitWritten(int shard, TableName table, byte[] key)
+            throws IOException {
         RaftMember member = replicas.held(shard);
         if (member == null) {
             throw new NotServedException("shard " + shard + " has just moved away from this member");
@@ -181,7 +183,7 @@ public final class Shards {
 
     /** Creates or alters a table, or creates or deletes an index, in all shards. Returns its entry in shard 0. */
     Commit define(List<Operation> definitions, String author) throws IOException {
-        return new Definitions(router, coordinator, reads).change(definitions, author);
+        return new SchemaChanges(router, coordinator, reads).change(definitions, author);
     }
 
     /**
@@ -197,17 +199,17 @@ public final class Shards {
     }
 
     /** The decision to commit a transaction, or null if there is none so far. */
-    public @Nullable Ending decision(String id) throws IOException {
+    public @Nullable OutcomeEntry decision(String id) throws IOException {
         return coordinator.decision(id);
     }
 
     /** Returns once all parts of a transaction with this {@link #decision} have written their entries. */
-    public void complete(String id, Ending decision) throws IOException {
+    public void complete(String id, OutcomeEntry decision) throws IOException {
         coordinator.complete(id, decision);
     }
 
     /** Aborts a transaction unless it was committed, and returns how it has ended. All shards must answer. */
-    Ending settle(String id, String reason) throws IOException {
+    OutcomeEntry settle(String id, String reason) throws IOException {
         return coordinator.settle(id, reason);
     }
 }

@@ -37,22 +37,22 @@ interface Source {
      * @param more whether keys may follow
      * @param entries with {@code time}, what a condition needs to know of the snapshot that was read
      */
-    record Page(List<Row> rows, boolean more, long entries, long time) {}
+    record Page(List<ShardRow> rows, boolean more, long entries, long time) {}
 
     /** The block and the author of an entry. */
     record Origin(BlockInfo block, String author) {}
 
     /** Which revisions of a key to read: the arguments of {@link Snapshot#history(TableName, byte[], long, int, long)}. */
-    record Span(TableName table, byte[] key, long from, int countMax, long bytesMax) {}
+    record HistoryRange(TableName table, byte[] key, long from, int countMax, long bytesMax) {}
 
     /** A revision. A delete has neither a value nor an erasure. */
-    record Past(Row row, Origin origin) {}
+    record HistoryRow(ShardRow row, Origin origin) {}
 
     /** As {@link HistoryPage}. */
-    record History(List<Past> revisions, long next) {}
+    record History(List<HistoryRow> revisions, long next) {}
 
     /** A {@link Query} without its position. */
-    record Question(TableName table, String where, String order, int limit, long scanMax, boolean counting) {
+    record BasicQuery(TableName table, String where, String order, int limit, long scanMax, boolean counting) {
         Query query() {
             Query query = Query.of(table).where(where).order(order).limit(limit).scanMax(scanMax);
             return counting ? query.counting() : query;
@@ -60,11 +60,11 @@ interface Source {
     }
 
     /** A {@link Query} with what it shows, or with its groups. */
-    record Inquiry(
-            Question question, String fields, String groupBy, String sum, String min, String max, boolean indexed) {
-        static Inquiry of(Query query) {
-            return new Inquiry(
-                    new Question(
+    record ExtendedQuery(
+            BasicQuery question, String fields, String groupBy, String sum, String min, String max, boolean indexed) {
+        static ExtendedQuery of(Query query) {
+            return new ExtendedQuery(
+                    new BasicQuery(
                             query.table(),
                             query.where(),
                             query.order(),
@@ -102,24 +102,24 @@ interface Source {
     Stamp stamp(TableName table, List<byte[]> keys) throws IOException;
 
     /** A key with its block, if it is present. */
-    Optional<Reads.Found> find(TableName table, byte[] key, @Nullable Cut cut) throws IOException;
+    Optional<CrossShardReads.LocatedRow> find(TableName table, byte[] key, @Nullable Cut cut) throws IOException;
 
     /** The entry of a key with a sequence, with its value however large. */
-    Row fetch(TableName table, byte[] key, long sequence) throws IOException;
+    ShardRow fetch(TableName table, byte[] key, long sequence) throws IOException;
 
     Origin origin(long sequence) throws IOException;
 
     /** The key of an entry, if there is such an entry in a table. */
     Optional<byte[]> keyAt(TableName table, long sequence) throws IOException;
 
-    History history(Span span, Cut cut) throws IOException;
+    History history(HistoryRange span, Cut cut) throws IOException;
 
-    Page list(Listing listing, int limit, @Nullable Cut cut) throws IOException;
+    Page list(ShardScanSpec spec, int limit, @Nullable Cut cut) throws IOException;
 
     /** As {@link #inquire}, between members of which one does not know that. */
-    Searches.Result search(Question question, byte @Nullable [] after, Cut cut) throws IOException;
+    CrossShardSearch.Result search(BasicQuery question, byte @Nullable [] after, Cut cut) throws IOException;
 
-    Searches.Answer inquire(Inquiry inquiry, byte @Nullable [] after, Cut cut) throws IOException;
+    CrossShardSearch.Answer inquire(ExtendedQuery inquiry, byte @Nullable [] after, Cut cut) throws IOException;
 
-    List<Reads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException;
+    List<CrossShardReads.Table> tables(boolean sizes, @Nullable Cut cut) throws IOException;
 }

@@ -121,8 +121,8 @@ class IdentityTest {
     void anotherDatabaseOfTheSameHeightNeverBecomesAMember() throws IOException {
         long blocks = members.head("a").blocks();
         try (BlockDb other = BlockDb.open(members.directory("d"), Members.OPTIONS.withCheckpointAtClose(false))) {
-            while (CatchUp.blocks(other.engine()) < blocks) {
-                other.put(bytes("other " + CatchUp.blocks(other.engine())), bytes("v"));
+            while (BlockTransfer.blocks(other.engine()) < blocks) {
+                other.put(bytes("other " + BlockTransfer.blocks(other.engine())), bytes("v"));
             }
         }
         members.drawPort("d");

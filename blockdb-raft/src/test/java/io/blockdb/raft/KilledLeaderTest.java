@@ -59,7 +59,7 @@ class KilledLeaderTest {
             try {
                 for (String name : List.of("b", "c")) {
                     members.start(members.config(name, members.peersOf(name), false)
-                            .withTimes(MemberTimes.of(Duration.ofHours(1))));
+                            .withTimes(MemberTimeouts.of(Duration.ofHours(1))));
                 }
                 for (String name : List.of("b", "c")) {
                     // Its key is the last thing that a new member writes.

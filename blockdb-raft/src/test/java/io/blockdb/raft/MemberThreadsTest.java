@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.blockdb.raft.calls.Blocking;
+import io.blockdb.raft.calls.BlockingCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
@@ -17,7 +17,7 @@ class MemberThreadsTest {
     private final CountDownLatch end = new CountDownLatch(1);
 
     private CompletableFuture<String> waitIn(MemberThreads replica) {
-        return Blocking.start(replica.workers, () -> {
+        return BlockingCalls.start(replica.workers, () -> {
             try {
                 end.await();
                 return "ended";
@@ -29,7 +29,7 @@ class MemberThreadsTest {
 
     @Test
     void aReplicaStopsOnlyItsOwnWork() {
-        MemberThreads.Shared shared = new MemberThreads.Shared(2);
+        MemberThreads.SharedPools shared = new MemberThreads.SharedPools(2);
         MemberThreads leaving = new MemberThreads(shared);
         MemberThreads staying = new MemberThreads(shared);
         CompletableFuture<String> stopped = waitIn(leaving);

@@ -180,16 +180,16 @@ final class Members implements AutoCloseable {
     /** Waits until every running member has a key and needs nothing more from the others. */
     void awaitSettled() {
         running.forEach((name, member) ->
-                await(name + " is ready", () -> member.unready().isEmpty() && member.canSign()));
+                await(name + " is ready", () -> member.notReadyReason().isEmpty() && member.canSign()));
     }
 
     void makeLeader(String name) {
         await(name + " leads", () -> {
-            Group leading = member(leader()).group();
+            ReplicationGroup leading = member(leader()).group();
             RaftPeer wanted = Objects.requireNonNull(leading.find(name));
             try {
                 if (!leading.isSelf(wanted)) {
-                    leading.handOver(wanted);
+                    leading.transferLeadership(wanted);
                 }
             } catch (IOException e) {
                 return false; // An election has come between.

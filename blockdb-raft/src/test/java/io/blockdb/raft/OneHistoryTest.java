@@ -70,11 +70,11 @@ class OneHistoryTest {
         members.stop("c");
 
         try (BlockDb offline = openOffline("c")) {
-            long blocks = CatchUp.blocks(offline.engine());
+            long blocks = BlockTransfer.blocks(offline.engine());
             ReadOnlyException refused = assertThrows(ReadOnlyException.class, () -> offline.put(bytes("k"), VALUE));
             assertTrue(refused.getMessage().contains("write with --url"), refused.getMessage());
             assertArrayEquals(VALUE, offline.get(bytes("before")));
-            assertEquals(blocks, CatchUp.blocks(offline.engine()));
+            assertEquals(blocks, BlockTransfer.blocks(offline.engine()));
         }
 
         members.start(members.config("c", List.of(), false));

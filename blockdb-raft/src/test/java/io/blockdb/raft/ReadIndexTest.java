@@ -31,7 +31,9 @@ class ReadIndexTest {
         asked.clear();
         return ReadIndex.ask(
                 own,
-                Stream.of(members).map(id -> Group.peer(id, id + ":1")).toList(),
+                Stream.of(members)
+                        .map(id -> ReplicationGroup.peer(id, id + ":1"))
+                        .toList(),
                 RaftPeerId.valueOf("a"),
                 peer -> answerOf(peer.getId().toString()));
     }

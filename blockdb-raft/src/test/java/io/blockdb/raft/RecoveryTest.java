@@ -13,8 +13,8 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.TablePolicy;
-import io.blockdb.raft.calls.Channels;
-import io.blockdb.raft.calls.Identity;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.RecipientId;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -87,7 +87,7 @@ class RecoveryTest {
     @Test
     void entriesWhoseBlocksWereFetchedAreNotAppliedAgain() throws IOException {
         try (Members members = Members.formed(root);
-                Channels channels = new Channels(null, shard -> Identity.UNKNOWN)) {
+                MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
             createTable(members);
             String follower = members.follower();
             String leader = members.leader();
@@ -95,7 +95,7 @@ class RecoveryTest {
             behind.group().restart(() -> {
                 put(members, leader, "first");
                 put(members, leader, "second");
-                CatchUp.fetch(
+                BlockTransfer.fetch(
                         channels,
                         members.address(leader),
                         List.of(),

@@ -51,7 +51,7 @@ class RetentionClusterTest {
 
             MemberInfo older = withoutLevel(members.member("c").info());
             members.stop("c");
-            a.host().met(older);
+            a.host().recordPeer(older);
             RefusedException refused =
                     assertThrows(RefusedException.class, () -> retention.keep(TABLE, Duration.ofDays(1), ""));
             assertEquals(RefusedException.Reason.OLDER_MEMBER, refused.reason());

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.raft.calls.Channels;
 import io.blockdb.raft.calls.ClusterSecret;
-import io.blockdb.raft.calls.Identity;
+import io.blockdb.raft.calls.MemberChannels;
 import io.blockdb.raft.calls.MemberTls;
+import io.blockdb.raft.calls.RecipientId;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,9 +44,9 @@ class SecurityTest {
             assertArrayEquals(Members.bytes("v"), members.database("b").get(Members.bytes("k")));
 
             String address = members.address("a");
-            try (Channels same = new Channels(MemberTls.of(SECRET), shard -> Identity.UNKNOWN);
-                    Channels other = new Channels(MemberTls.of(OTHER), shard -> Identity.UNKNOWN);
-                    Channels plain = new Channels(null, shard -> Identity.UNKNOWN)) {
+            try (MemberChannels same = new MemberChannels(MemberTls.of(SECRET), shard -> RecipientId.UNKNOWN);
+                    MemberChannels other = new MemberChannels(MemberTls.of(OTHER), shard -> RecipientId.UNKNOWN);
+                    MemberChannels plain = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
                 assertEquals("a", MemberService.info(same.to(address), 5_000).nodeId());
                 assertThrows(IOException.class, () -> MemberService.info(other.to(address), 5_000));
                 assertThrows(IOException.class, () -> MemberService.info(plain.to(address), 5_000));
@@ -57,7 +57,7 @@ class SecurityTest {
     @Test
     void theServicesOfRatisForClientsAreRefused() throws IOException {
         try (Members members = new Members(root, "a");
-                Channels channels = new Channels(null, shard -> Identity.UNKNOWN)) {
+                MemberChannels channels = new MemberChannels(null, shard -> RecipientId.UNKNOWN)) {
             members.start("a");
             AdminProtocolServiceGrpc.AdminProtocolServiceBlockingStub admin =
                     AdminProtocolServiceGrpc.newBlockingStub(channels.to(members.address("a")));

@@ -62,7 +62,7 @@ class StuckMemberTest {
     }
 
     private RaftMember startC(Duration watchdog) throws IOException {
-        MemberTimes usual = MemberTimes.of(Duration.ofMillis(500));
+        MemberTimeouts usual = MemberTimeouts.of(Duration.ofMillis(500));
         return members.start(new MemberConfig(
                 "c",
                 "127.0.0.1",
@@ -71,7 +71,7 @@ class StuckMemberTest {
                 "http-of-c",
                 members.peersOf("c"),
                 false,
-                new MemberTimes(usual.heartbeat(), usual.election(), usual.maxClockSkew(), watchdog),
+                new MemberTimeouts(usual.heartbeat(), usual.election(), usual.maxClockSkew(), watchdog),
                 members.directory("c"),
                 disk.options(),
                 null,
@@ -202,7 +202,7 @@ class StuckMemberTest {
                 () -> members.member("a").members().stream()
                         .anyMatch(member ->
                                 member.nodeId().equals("c") && member.problem().contains("no progress")));
-        assertTrue(members.member("c").unready().contains("no progress"));
+        assertTrue(members.member("c").notReadyReason().contains("no progress"));
         assertEquals(0, members.member("c").restarts());
     }
 

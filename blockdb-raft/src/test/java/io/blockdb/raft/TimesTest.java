@@ -66,25 +66,26 @@ class TimesTest {
 
     @Test
     void theMiddleOfTheClocksCounts() {
-        assertEquals(5, ClockWatch.median(List.of(0L, 5L, 6L)));
-        assertEquals(0, ClockWatch.median(List.of(0L, 5L, -6L)));
-        assertEquals(0, ClockWatch.median(List.of(0L, 5L)));
-        assertEquals(0, ClockWatch.median(List.of(0L)));
+        assertEquals(5, ClockSkewMonitor.median(List.of(0L, 5L, 6L)));
+        assertEquals(0, ClockSkewMonitor.median(List.of(0L, 5L, -6L)));
+        assertEquals(0, ClockSkewMonitor.median(List.of(0L, 5L)));
+        assertEquals(0, ClockSkewMonitor.median(List.of(0L)));
     }
 
     @Test
     void theTimeOnTheWayIsNoDifference() {
-        assertEquals(0, Roster.offset(100, 105, 110));
-        assertEquals(10, Roster.offset(100, 120, 110));
-        assertEquals(-10, Roster.offset(100, 90, 110));
+        assertEquals(0, PeerDirectory.offset(100, 105, 110));
+        assertEquals(10, PeerDirectory.offset(100, 120, 110));
+        assertEquals(-10, PeerDirectory.offset(100, 90, 110));
     }
 
     @Test
     void aHeartbeatIsAtMostHalfOfTheElectionTimeout() {
         Duration second = Duration.ofSeconds(1);
-        assertEquals(Duration.ofMillis(500), MemberTimes.of(second).heartbeat());
+        assertEquals(Duration.ofMillis(500), MemberTimeouts.of(second).heartbeat());
         assertThrows(
-                IllegalArgumentException.class, () -> new MemberTimes(Duration.ofMillis(501), second, second, second));
+                IllegalArgumentException.class,
+                () -> new MemberTimeouts(Duration.ofMillis(501), second, second, second));
     }
 
     @Test
@@ -106,15 +107,15 @@ class TimesTest {
      */
     @Test
     void theLeaderSendsHeartbeatsAsOftenAsAsked() throws IOException {
-        MemberTimes times =
-                new MemberTimes(Duration.ofMillis(20), Duration.ofHours(1), Duration.ofSeconds(1), Duration.ZERO);
+        MemberTimeouts times =
+                new MemberTimeouts(Duration.ofMillis(20), Duration.ofHours(1), Duration.ofSeconds(1), Duration.ZERO);
         try (Members members = new Members(root, "a", "b")) {
             for (String name : List.of("a", "b")) {
                 members.start(members.config(name, members.peersOf(name), false).withTimes(times));
             }
             members.database("a");
             members.database("b");
-            Group leader = members.member(members.leader()).group();
+            ReplicationGroup leader = members.member(members.leader()).group();
             RaftPeer follower = leader.followers().iterator().next();
             // Far more than the few entries that new members write.
             for (int beat = 0; beat < 40; beat++) {

@@ -89,7 +89,7 @@ class UpgradeTest {
             outdated.assertRefusedBy(a.database());
             outdated.assertRefusedBy(members.database("b"));
 
-            a.host().met(older);
+            a.host().recordPeer(older);
             outdated.assertWrittenBy(a.database());
             a.gate().admit(older);
 
@@ -151,11 +151,11 @@ class UpgradeTest {
             assertTrue(refusal.startsWith("'a' runs an older release"), refusal);
 
             RaftPeer server = Objects.requireNonNull(a.group().find("a"));
-            Releases releases = new Releases(root);
-            releases.met(a.info());
-            assertTrue(new Releases(root).isUpgraded(server));
-            releases.met(older);
-            assertFalse(new Releases(root).isUpgraded(server));
+            PeerVersions peerVersions = new PeerVersions(root);
+            peerVersions.recordPeer(a.info());
+            assertTrue(new PeerVersions(root).isUpgraded(server));
+            peerVersions.recordPeer(older);
+            assertFalse(new PeerVersions(root).isUpgraded(server));
         }
     }
 }

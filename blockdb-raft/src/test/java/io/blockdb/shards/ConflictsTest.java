@@ -72,8 +72,10 @@ class ConflictsTest extends WithThreeShards {
     @Test
     void anErasureWaitsForAnOpenPartThatHasReadTheValue() throws IOException, InterruptedException, ExecutionException {
         WriteBatch copy = shards.batch(TABLE, "Ada", "2copy").expect(TABLE, shards.key("1p"), secret);
-        shards.prepare("open", 1, Split.of(shards.layout, copy));
-        assertThrows(LockedException.class, () -> shards.shard(1).propose(Share.of(new Operation.Erase(secret, ""))));
+        shards.prepare("open", 1, PartitionedBatch.of(shards.layout, copy));
+        assertThrows(
+                LockedException.class,
+                () -> shards.shard(1).propose(ShardReadWriteSet.of(new Operation.Erase(secret, ""))));
 
         FutureTask<Commit> erasure = new FutureTask<>(this::erase);
         Thread eraser = new Thread(erasure);

@@ -24,7 +24,7 @@ class HoldsTest extends WithThreeShards {
     private Reason erasing(int shard, long sequence) {
         return assertThrows(
                         RefusedException.class,
-                        () -> shards.shard(shard).propose(Share.of(new Operation.Erase(sequence, ""))))
+                        () -> shards.shard(shard).propose(ShardReadWriteSet.of(new Operation.Erase(sequence, ""))))
                 .reason();
     }
 
@@ -33,10 +33,10 @@ class HoldsTest extends WithThreeShards {
         return shards.write(shards.batch(TABLE, "Ada", "1p")).commit().sequence();
     }
 
-    private Split inAllShards(Operation operation) {
-        Split split = new Split(shards.layout, "", null);
-        IntStream.range(0, ThreeShards.COUNT).forEach(shard -> split.write(shard, operation));
-        return split;
+    private PartitionedBatch inAllShards(Operation operation) {
+        PartitionedBatch partitioned = new PartitionedBatch(shards.layout, "", null);
+        IntStream.range(0, ThreeShards.COUNT).forEach(shard -> partitioned.write(shard, operation));
+        return partitioned;
     }
 
     @Test

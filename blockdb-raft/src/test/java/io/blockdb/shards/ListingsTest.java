@@ -43,7 +43,7 @@ final class ListingsTest extends WithThreeShards {
         NavigableMap<String, Integer> now = new TreeMap<>();
         Map<Cut, NavigableMap<String, Integer>> cuts = new LinkedHashMap<>();
         for (int round = 0; round < 10; round++) {
-            shards.decide("t" + round, Split.of(shards.layout, change(now)));
+            shards.decide("t" + round, PartitionedBatch.of(shards.layout, change(now)));
             cuts.put(shards.reads.cut(), new TreeMap<>(now));
             shards.recover();
         }
@@ -73,7 +73,7 @@ final class ListingsTest extends WithThreeShards {
         return batch;
     }
 
-    private Map.Entry<String, Integer> entry(Row row) throws IOException {
+    private Map.Entry<String, Integer> entry(ShardRow row) throws IOException {
         return Map.entry(
                 new String(row.key(), UTF_8), shards.reads.revision(TABLE, row).value()[5] - '0');
     }
@@ -82,9 +82,11 @@ final class ListingsTest extends WithThreeShards {
         NavigableMap<String, Integer> expected = content.subMap("110", true, "190", false);
         for (boolean reverse : List.of(false, true)) {
             MergedRows rows = shards.reads.list(
-                    new Listing(TABLE, KeyRange.between(bytes("110"), bytes("190")), reverse, false, false), 1, cut);
+                    new ShardScanSpec(TABLE, KeyRange.between(bytes("110"), bytes("190")), reverse, false, false),
+                    1,
+                    cut);
             List<Map.Entry<String, Integer>> found = new ArrayList<>();
-            for (Row row; (row = rows.next()) != null; ) {
+            for (ShardRow row; (row = rows.next()) != null; ) {
                 found.add(entry(row));
             }
             assertEquals(List.copyOf((reverse ? expected.descendingMap() : expected).entrySet()), found, which);
@@ -114,7 +116,7 @@ final class ListingsTest extends WithThreeShards {
         List<String> found = new ArrayList<>();
         byte[] after = null;
         do {
-            Searches.Page page = shards.reads.search(query.after(after), cut, () -> {});
+            CrossShardSearch.Page page = shards.reads.search(query.after(after), cut, () -> {});
             page.rest()
                     .groups()
                     .forEach(group -> found.add(
@@ -129,7 +131,7 @@ final class ListingsTest extends WithThreeShards {
 
     @Test
     void aMemberThatKnowsNoGroupsStillFindsEntries() throws IOException {
-        Searches.Result result = new Searches.Result(List.of(), null, 7, 9, null);
+        CrossShardSearch.Result result = new CrossShardSearch.Result(List.of(), null, 7, 9, null);
         Source older = Calls.proxy(Source.class, (proxy, method, arguments) -> {
             if (!method.getName().equals("search")) {
                 throw new NotServedException("the member does not serve " + method.getName());
@@ -138,17 +140,18 @@ final class ListingsTest extends WithThreeShards {
         });
         Query query = Query.of(TABLE).where("n >= 3").counting();
         Cut cut = shards.reads.cut();
-        assertEquals(result, Searches.ask(older, query, null, cut, () -> {}).result());
-        assertThrows(NotServedException.class, () -> Searches.ask(older, query.sum("n"), null, cut, () -> {}));
+        assertEquals(
+                result, CrossShardSearch.ask(older, query, null, cut, () -> {}).result());
+        assertThrows(NotServedException.class, () -> CrossShardSearch.ask(older, query.sum("n"), null, cut, () -> {}));
     }
 
     private List<Map.Entry<String, Integer>> pages(Query query, Cut cut) throws IOException {
         List<Map.Entry<String, Integer>> found = new ArrayList<>();
         byte[] after = null;
         do {
-            Searches.Page page = shards.reads.search(query.after(after), cut, () -> {});
+            CrossShardSearch.Page page = shards.reads.search(query.after(after), cut, () -> {});
             assertTrue(page.hits().size() <= query.limit(), which);
-            for (Searches.Hit hit : page.hits()) {
+            for (CrossShardSearch.Hit hit : page.hits()) {
                 found.add(entry(hit.row()));
             }
             after = page.next();
@@ -179,7 +182,7 @@ final class ListingsTest extends WithThreeShards {
         TableName fresh = TableName.of("fresh");
         shards.decide(
                 "t",
-                Split.of(
+                PartitionedBatch.of(
                         shards.layout, shards.batch(TABLE, "x", "0a").put(fresh, shards.key(fresh, "1a"), bytes("x"))));
         assertEquals(
                 List.of(TABLE, TableName.DEFAULT, fresh),

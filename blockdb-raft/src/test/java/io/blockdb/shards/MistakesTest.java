@@ -118,12 +118,13 @@ final class MistakesTest extends WithThreeShards {
 
     @Test
     void aLatePrepareDoesNotLockAgain() throws IOException {
-        Split split = shards.puts("x", "0a", "1a");
-        shards.prepare("t", 1, split);
+        PartitionedBatch partitioned = shards.puts("x", "0a", "1a");
+        shards.prepare("t", 1, partitioned);
         shards.recover();
         refused(
                 Reason.TRANSACTION_ENDED,
-                () -> shards.shard(1).prepare(split.share(1), new Operation.Prepare("t", shards.layout.ledger(0), 1)));
+                () -> shards.shard(1)
+                        .prepare(partitioned.readWriteSet(1), new Operation.Prepare("t", shards.layout.ledger(0), 1)));
         assertEquals(List.of(), shards.openParts());
     }
 
@@ -140,7 +141,7 @@ final class MistakesTest extends WithThreeShards {
 
     @Test
     void anUnknownOutcomeIsNotReportedAsAFailure() throws IOException {
-        Coordinator cutOff = shards.over(faulty(Fault.COORDINATOR_DIES_AFTER, "decide 2", new ArrayList<>()));
+        TwoPhaseCoordinator cutOff = shards.over(faulty(Fault.COORDINATOR_DIES_AFTER, "decide 2", new ArrayList<>()));
         assertThrows(OutcomeUnknownException.class, () -> cutOff.commit("t", 1, shards.puts("x", "2a", "1a")));
         assertTrue(
                 shards.coordinator.settle("t", "its server is gone").outcome().committed());
@@ -150,9 +151,9 @@ final class MistakesTest extends WithThreeShards {
     @Test
     void anotherAttemptChecksItsConditionsAgain() throws IOException {
         shards.prepare("older", 1, shards.puts("held", "0b", "1a"));
-        Split split =
-                Split.of(shards.layout, shards.batch(TABLE, "mine", "0a", "1a").expectAbsent(TABLE, shards.key("1a")));
-        Coordinator coordinator = shards.over((call, delivery) -> {
+        PartitionedBatch partitioned = PartitionedBatch.of(
+                shards.layout, shards.batch(TABLE, "mine", "0a", "1a").expectAbsent(TABLE, shards.key("1a")));
+        TwoPhaseCoordinator coordinator = shards.over((call, delivery) -> {
             try {
                 return delivery.call();
             } catch (LockedException e) {
@@ -161,13 +162,13 @@ final class MistakesTest extends WithThreeShards {
                 throw e;
             }
         });
-        assertThrows(ConflictException.class, () -> coordinator.write(split));
+        assertThrows(ConflictException.class, () -> coordinator.write(partitioned));
         assertEquals("- theirs", shards.stored("0a", "1a"));
     }
 
     @Test
     void aLivingCoordinatorLosesAgainstWhoeverAsksTheHomeFirst() throws IOException {
-        Coordinator slow = shards.over((call, delivery) -> {
+        TwoPhaseCoordinator slow = shards.over((call, delivery) -> {
             if (call.equals("decide 2")) {
                 assertFalse(shards.coordinator
                         .settle("t", "its server is slow")
@@ -208,20 +209,20 @@ final class MistakesTest extends WithThreeShards {
         AtomicInteger number = new AtomicInteger();
         for (String[] keys : List.of(new String[] {"0a", "1a", "2a"}, new String[] {"2a", "1a", "0a"})) {
             int before = number.get();
-            Router busy = shards.router((call, delivery) -> {
+            ShardRouter busy = shards.router((call, delivery) -> {
                 shards.coordinator.write(shards.puts("" + number.incrementAndGet(), keys));
                 return delivery.call();
             });
             // Shard 0 gives its last answer after the fourth of them.
             assertEquals(
                     String.join(" ", Collections.nCopies(3, "" + (before + 4))),
-                    shards.read(new Reads(busy, shards.coordinator).cut(), keys));
+                    shards.read(new CrossShardReads(busy, shards.coordinator).cut(), keys));
         }
     }
 
     @Test
     void aLockThatHasTimedOutProtectsNothing() throws IOException {
-        Router robbed = shards.router((call, delivery) -> {
+        ShardRouter robbed = shards.router((call, delivery) -> {
             if (call.equals("stamp 1")) {
                 shards.recover();
                 shards.coordinator.write(shards.puts("x", "0a", "1a"));
@@ -230,7 +231,8 @@ final class MistakesTest extends WithThreeShards {
         });
         refused(
                 Reason.LOCKED,
-                () -> new Reads(robbed, shards.coordinator).cutOf(TABLE, List.of(shards.key("0a"), shards.key("1a"))));
+                () -> new CrossShardReads(robbed, shards.coordinator)
+                        .cutOf(TABLE, List.of(shards.key("0a"), shards.key("1a"))));
     }
 
     @Test

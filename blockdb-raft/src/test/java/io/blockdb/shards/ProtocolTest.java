@@ -54,9 +54,9 @@ final class ProtocolTest extends WithThreeShards {
 
     @Test
     void preparesEveryPartAlsoOneThatOnlyReads() throws IOException {
-        Split split = shards.puts("new", "0a", "1a", "1b");
-        split.expect(new Condition.Absent(TABLE, shards.key("2a")));
-        shards.prepare("t", 1, split);
+        PartitionedBatch partitioned = shards.puts("new", "0a", "1a", "1b");
+        partitioned.expect(new Condition.Absent(TABLE, shards.key("2a")));
+        shards.prepare("t", 1, partitioned);
         assertEquals(
                 List.of(2, 0),
                 shards.openParts().stream().map(OpenPart::entries).toList());
@@ -65,10 +65,10 @@ final class ProtocolTest extends WithThreeShards {
 
     @Test
     void anOpenPartLocksWhatItReadsAndWrites() throws IOException {
-        Split split = shards.puts("new", "0a", "1written");
-        split.expect(new Condition.Absent(TABLE, shards.key("1read")));
-        split.expect(1, new Condition.RangeUnchanged(TABLE, KeyRange.prefix(bytes("1range")), 0, 0));
-        shards.prepare("t", 1, split);
+        PartitionedBatch partitioned = shards.puts("new", "0a", "1written");
+        partitioned.expect(new Condition.Absent(TABLE, shards.key("1read")));
+        partitioned.expect(1, new Condition.RangeUnchanged(TABLE, KeyRange.prefix(bytes("1range")), 0, 0));
+        shards.prepare("t", 1, partitioned);
         BlockDb ledger = shards.ledger(1);
         long entries = shards.entries();
         for (String name : List.of("1written", "1read", "1range-x")) {
@@ -86,7 +86,7 @@ final class ProtocolTest extends WithThreeShards {
         refused(
                 Reason.LOCKED,
                 () -> shards.shard(1)
-                        .propose(Share.of(
+                        .propose(ShardReadWriteSet.of(
                                 new Operation.Erase(shards.openParts().get(0).sequence() - 1, ""))));
         assertEquals(entries, shards.entries());
         ledger.write(shards.batch(TABLE, "other", "1free").expectAbsent(TABLE, shards.key("1read")));
@@ -95,22 +95,22 @@ final class ProtocolTest extends WithThreeShards {
     @Test
     void theDecisionNamesEveryPart() throws IOException {
         shards.decide("t", shards.puts("new", "2a", "0a", "1a"));
-        Ending ending = shards.coordinator.decision("t");
-        assertEquals(2, ending.shard());
+        OutcomeEntry outcomeEntry = shards.coordinator.decision("t");
+        assertEquals(2, outcomeEntry.shard());
         assertEquals("- - new", shards.stored("0a", "1a", "2a"));
         for (int shard = 0; shard < 2; shard++) {
             OpenPart part = shards.openParts().get(shard);
             assertEquals(
                     new CommitRecord.Part(shards.layout.ledger(shard), part.sequence(), 1, part.digest()),
-                    ending.decision().parts().get(shard));
+                    outcomeEntry.decision().parts().get(shard));
         }
     }
 
     @Test
     void aRefusalOfTheHomeIsRecordedThere() throws IOException {
-        Split split = shards.puts("new", "0a", "1a");
-        split.expect(new Condition.Unchanged(TABLE, shards.key("0a"), 1));
-        assertThrows(ConflictException.class, () -> shards.coordinator.commit("t", 1, split));
+        PartitionedBatch partitioned = shards.puts("new", "0a", "1a");
+        partitioned.expect(new Condition.Unchanged(TABLE, shards.key("0a"), 1));
+        assertThrows(ConflictException.class, () -> shards.coordinator.commit("t", 1, partitioned));
         assertFalse(shards.shard(0).outcome("t").orElseThrow().outcome().committed());
         assertEquals(List.of(), shards.openParts());
     }
@@ -132,7 +132,7 @@ final class ProtocolTest extends WithThreeShards {
         long expiry = ledger.expiryAfter(Duration.ofHours(1));
         shards.decide(
                 "t",
-                Split.of(
+                PartitionedBatch.of(
                         shards.layout,
                         shards.batch(TABLE, "new", "0a")
                                 .put(TABLE, shards.key("1a"), bytes("brief"), expiry)
@@ -154,15 +154,15 @@ final class ProtocolTest extends WithThreeShards {
     @Test
     void aCoordinatorThatNeverSentACommitGivesUpAlone() throws IOException {
         List<String> calls = new ArrayList<>();
-        Coordinator coordinator = shards.over((call, delivery) -> {
+        TwoPhaseCoordinator coordinator = shards.over((call, delivery) -> {
             calls.add(call);
             return delivery.call();
         });
-        Split split = Split.of(
+        PartitionedBatch partitioned = PartitionedBatch.of(
                 shards.layout, shards.batch(TABLE, "new", "0a", "1a", "2a").delete(TABLE, shards.key("2absent")));
         assertEquals(
                 List.of(3),
-                refused(Reason.KEY_ABSENT, () -> coordinator.commit("t", 1, split))
+                refused(Reason.KEY_ABSENT, () -> coordinator.commit("t", 1, partitioned))
                         .operations());
         assertEquals(List.of("prepare 1", "prepare 2", "end 1"), calls);
     }
@@ -170,21 +170,22 @@ final class ProtocolTest extends WithThreeShards {
     @Test
     void recoveryWaitsASecondAndThenHasTheHomeDecide() throws IOException {
         shards.prepare("t", 1, shards.puts("new", "0a", "1a"));
-        Recovery recovery = new Recovery(() -> 1);
-        recovery.look(List.of(shards.shard(1)), 0);
-        recovery.look(List.of(shards.shard(1)), 999_999_999);
+        InDoubtResolver resolver = new InDoubtResolver(() -> 1);
+        resolver.check(List.of(shards.shard(1)), 0);
+        resolver.check(List.of(shards.shard(1)), 999_999_999);
         assertEquals(1, shards.openParts().size());
-        recovery.look(List.of(shards.shard(1)), 1_000_000_000);
+        resolver.check(List.of(shards.shard(1)), 1_000_000_000);
         assertEquals(List.of(), shards.openParts());
         refused(Reason.TRANSACTION_ENDED, () -> shards.coordinator.commit("t", 1, shards.puts("new", "0a")));
     }
 
     @Test
     void aRepeatedRequestGetsItsFirstAnswer() throws IOException {
-        Committed first = shards.decide(
+        ShardCommit first = shards.decide(
                 "t",
-                Split.of(shards.layout, shards.batch(TABLE, "one", "0a", "1a").requestId("r")));
-        Committed again = shards.write(shards.batch(TABLE, "one", "0a", "1a").requestId("r"));
+                PartitionedBatch.of(
+                        shards.layout, shards.batch(TABLE, "one", "0a", "1a").requestId("r")));
+        ShardCommit again = shards.write(shards.batch(TABLE, "one", "0a", "1a").requestId("r"));
         assertEquals("t", again.transaction());
         assertEquals(first.commit().sequence(), again.commit().sequence());
         assertTrue(again.commit().existing());
@@ -204,7 +205,7 @@ final class ProtocolTest extends WithThreeShards {
 
     @Test
     void aWriteOnceBatchCanBeRepeatedOnlyAsAWhole() throws IOException {
-        Committed first = shards.write(shards.batch(PEOPLE, "one", "1a", "2a", "1b"));
+        ShardCommit first = shards.write(shards.batch(PEOPLE, "one", "1a", "2a", "1b"));
         assertEquals(
                 first.transaction(),
                 shards.write(shards.batch(PEOPLE, "one", "1a", "2a", "1b")).transaction());
@@ -220,9 +221,9 @@ final class ProtocolTest extends WithThreeShards {
         shards.prepare("holder", 5, shards.puts("held", "0a", "1a", "1b"));
         refused(Reason.LOCKED, () -> shards.coordinator.commit("younger", 6, shards.puts("younger", "2a", "1a")));
         refused(Reason.LOCKED, () -> shards.coordinator.commit("at-home", 6, shards.puts("younger", "1a", "2a")));
-        Future<Committed> older =
+        Future<ShardCommit> older =
                 waiting(() -> shards.coordinator.commit("older", 4, shards.puts("older", "2a", "1a")));
-        Future<Committed> plain = waiting(() -> shards.coordinator.write(shards.puts("plain", "1b")));
+        Future<ShardCommit> plain = waiting(() -> shards.coordinator.write(shards.puts("plain", "1b")));
         shards.shard(1).recover(shards.openParts().get(0));
         older.get();
         plain.get();
@@ -230,8 +231,8 @@ final class ProtocolTest extends WithThreeShards {
     }
 
     /** Returns once a write waits for a lock. Nothing else that it does has a time limit. */
-    private static Future<Committed> waiting(Callable<Committed> write) {
-        FutureTask<Committed> task = new FutureTask<>(write);
+    private static Future<ShardCommit> waiting(Callable<ShardCommit> write) {
+        FutureTask<ShardCommit> task = new FutureTask<>(write);
         Thread thread = new Thread(task);
         thread.start();
         while (thread.getState() != Thread.State.TIMED_WAITING) {
@@ -254,7 +255,7 @@ final class ProtocolTest extends WithThreeShards {
     @Test
     void aReadOfSeveralKeysLocksThemIfTheyKeepChanging() throws IOException {
         AtomicInteger number = new AtomicInteger();
-        Router busy = shards.router((call, delivery) -> {
+        ShardRouter busy = shards.router((call, delivery) -> {
             if (call.equals("stamp 1") && shards.openParts().isEmpty()) {
                 shards.coordinator.write(shards.puts("" + number.incrementAndGet(), "0a", "1a"));
             } else if (call.equals("stamp 1")) {
@@ -262,7 +263,8 @@ final class ProtocolTest extends WithThreeShards {
             }
             return delivery.call();
         });
-        Cut cut = new Reads(busy, shards.coordinator).cutOf(TABLE, List.of(shards.key("0a"), shards.key("1a")));
+        Cut cut =
+                new CrossShardReads(busy, shards.coordinator).cutOf(TABLE, List.of(shards.key("0a"), shards.key("1a")));
         assertEquals("4 4", shards.read(cut, "0a", "1a"));
         assertEquals(List.of(), shards.openParts());
     }
@@ -318,7 +320,7 @@ final class ProtocolTest extends WithThreeShards {
         shards.prepare(
                 "t",
                 1,
-                Split.of(
+                PartitionedBatch.of(
                         shards.layout,
                         shards.batch(PEOPLE, "home", "0a").put(PEOPLE, shards.key(PEOPLE, "1c"), bytes("QwErTy-1"))));
         shards.write(shards.batch(PEOPLE, "kept", "0b", "1b").put(PEOPLE, shards.key(PEOPLE, "1a"), bytes("QwErTy-2")));
@@ -386,9 +388,9 @@ final class ProtocolTest extends WithThreeShards {
                         .map(key -> ShardLayout.shardOf(TableName.DEFAULT, bytes(key), 61))
                         .toList());
         byte[] key = shards.key("1a");
-        Split split = shards.puts("v", "0a", "1a");
-        split.expect(new Condition.Absent(TABLE, key));
-        shards.decide("t", split);
+        PartitionedBatch partitioned = shards.puts("v", "0a", "1a");
+        partitioned.expect(new Condition.Absent(TABLE, key));
+        shards.decide("t", partitioned);
         HexFormat hex = HexFormat.of();
         String fullKey = "0d" + hex.formatHex(bytes("accounts")) + "00" + hex.formatHex(key);
         String digest = shards.openParts().get(0).digest().toString();

@@ -52,9 +52,9 @@ final class ThreeShards implements AutoCloseable {
             .withCheckpointAtClose(false);
 
     final ShardLayout layout;
-    final Router router = router((call, delivery) -> delivery.call());
-    final Coordinator coordinator = coordinator(router);
-    final Reads reads = new Reads(router, coordinator);
+    final ShardRouter router = router((call, delivery) -> delivery.call());
+    final TwoPhaseCoordinator coordinator = coordinator(router);
+    final CrossShardReads reads = new CrossShardReads(router, coordinator);
 
     private final Path root;
     private final BlockDb[] ledgers = new BlockDb[COUNT];
@@ -112,16 +112,16 @@ final class ThreeShards implements AutoCloseable {
         return new LocalParticipant(shard, ledgers[shard], () -> CompletableFuture.completedFuture(null), router);
     }
 
-    static Coordinator coordinator(Router router) {
-        return new Coordinator(router, "test", OPTIONS.environment().clock()::micros);
+    static TwoPhaseCoordinator coordinator(ShardRouter router) {
+        return new TwoPhaseCoordinator(router, "test", OPTIONS.environment().clock()::micros);
     }
 
-    Coordinator over(Network network) {
+    TwoPhaseCoordinator over(Network network) {
         return coordinator(router(network));
     }
 
-    Router router(Network network) {
-        return new Router() {
+    ShardRouter router(Network network) {
+        return new ShardRouter() {
             @Override
             public ShardLayout layout() {
                 return layout;
@@ -133,8 +133,8 @@ final class ThreeShards implements AutoCloseable {
             }
 
             @Override
-            public Commit write(int shard, Share share) throws IOException {
-                return step(shard, participant -> participant.write(share));
+            public Commit write(int shard, ShardReadWriteSet readWriteSet) throws IOException {
+                return step(shard, participant -> participant.write(readWriteSet));
             }
 
             @Override
@@ -192,16 +192,16 @@ final class ThreeShards implements AutoCloseable {
         return batch;
     }
 
-    Split puts(String value, String... names) {
-        return Split.of(layout, batch(TABLE, value, names));
+    PartitionedBatch puts(String value, String... names) {
+        return PartitionedBatch.of(layout, batch(TABLE, value, names));
     }
 
-    Committed write(WriteBatch batch) throws IOException {
-        return coordinator.write(Split.of(layout, batch));
+    ShardCommit write(WriteBatch batch) throws IOException {
+        return coordinator.write(PartitionedBatch.of(layout, batch));
     }
 
     Commit define(Operation... operations) throws IOException {
-        return new Definitions(router, coordinator, reads).change(List.of(operations), "");
+        return new SchemaChanges(router, coordinator, reads).change(List.of(operations), "");
     }
 
     ShardTransaction begin(String id) throws IOException {
@@ -210,14 +210,14 @@ final class ThreeShards implements AutoCloseable {
     }
 
     /** Leaves a transaction with all parts open and no decision. */
-    void prepare(String id, long age, Split split) {
+    void prepare(String id, long age, PartitionedBatch partitioned) {
         assertThrows(
-                OutcomeUnknownException.class, () -> over(deadFrom("decide")).commit(id, age, split));
+                OutcomeUnknownException.class, () -> over(deadFrom("decide")).commit(id, age, partitioned));
     }
 
     /** Leaves a transaction committed, with all parts open. */
-    Committed decide(String id, Split split) throws IOException {
-        return over(deadFrom("end")).commit(id, 1, split);
+    ShardCommit decide(String id, PartitionedBatch partitioned) throws IOException {
+        return over(deadFrom("end")).commit(id, 1, partitioned);
     }
 
     /** What the ledgers themselves hold, with {@code -} for an absent key. */
@@ -234,7 +234,7 @@ final class ThreeShards implements AutoCloseable {
     String read(Cut cut, String... names) throws IOException {
         StringJoiner values = new StringJoiner(" ");
         for (String name : names) {
-            Reads.Found found = reads.find(TABLE, key(name), cut);
+            CrossShardReads.LocatedRow found = reads.find(TABLE, key(name), cut);
             values.add(found == null ? "-" : new String(found.row().value(), UTF_8));
         }
         return values.toString();
@@ -256,11 +256,11 @@ final class ThreeShards implements AutoCloseable {
 
     /** Lets enough time pass for all open parts to be recovered. */
     void recover() throws IOException {
-        Recovery recovery = new Recovery(coordinator::now);
+        InDoubtResolver resolver = new InDoubtResolver(coordinator::now);
         List<LocalParticipant> all =
                 IntStream.range(0, COUNT).mapToObj(this::shard).toList();
-        recovery.look(all, 0);
-        recovery.look(all, TimeUnit.MINUTES.toNanos(1));
+        resolver.check(all, 0);
+        resolver.check(all, TimeUnit.MINUTES.toNanos(1));
         assertEquals(List.of(), openParts());
     }
 

@@ -4,8 +4,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerEntries;
 import io.blockdb.io.FileSystem;
-import io.blockdb.server.config.Exposure;
-import io.blockdb.server.config.FileFailure;
+import io.blockdb.server.config.FileErrorText;
+import io.blockdb.server.config.NetworkExposure;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.ClusterStatus;
@@ -75,7 +75,7 @@ final class ClusterJoin {
             }
             answer.complete(null);
         } catch (IOException | RuntimeException | Error e) {
-            LOG.warn("CLUSTERJOIN failed: {}", FileFailure.text(e));
+            LOG.warn("CLUSTERJOIN failed: {}", FileErrorText.text(e));
             answer.completeExceptionally(e);
         }
     }
@@ -133,7 +133,7 @@ final class ClusterJoin {
             throw new IOException("database.anchor_path (" + config.database().anchorPath()
                     + ") belongs to this server's own ledger: choose a new path, and " + startAnother(address));
         }
-        Exposure exposure = Exposure.of(config.joining(address));
+        NetworkExposure exposure = NetworkExposure.of(config.joining(address));
         if (exposure.authenticated() && exposure.clustered() && !exposure.loopback()) {
             throw new IOException("this server requires authentication, but its port for members would be open to"
                     + " anyone: restart it with the CLUSTER_SECRET of the cluster, or cluster.certificate");
@@ -196,7 +196,7 @@ final class ClusterJoin {
             throw notJoined(cause);
         }
         files.finish();
-        Exposure.of(config.joining(address)).warnings().values().forEach(LOG::warn);
+        NetworkExposure.of(config.joining(address)).warnings().values().forEach(LOG::warn);
     }
 
     /** The join continues if the first block arrived while the member was being stopped. */

@@ -7,6 +7,6 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class CommandDescription implements Supplier<CommandSpec> {
     @Override
     public CommandSpec get() {
-        return Arguments.spec();
+        return ServerArguments.spec();
     }
 }

@@ -13,6 +13,6 @@ public final class Main {
     public static void main(String[] args) {
         PrintStream out = new PrintStream(new FileOutputStream(FileDescriptor.out), true, StandardCharsets.UTF_8);
         PrintStream err = new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
-        System.exit(new Command(out, err, System.getenv()).run(args));
+        System.exit(new ServerCommand(out, err, System.getenv()).run(args));
     }
 }

@@ -40,7 +40,7 @@ final class MemberDirectory {
         String name = named || member == null ? cluster.nodeId() : member.nodeId();
         Peer own = cluster.own();
         if (own == null && member != null && !member.raftAddress().isEmpty() && !recovers) {
-            own = formerPlace(config, name, member.raftAddress());
+            own = formerAddress(config, name, member.raftAddress());
         }
         ShardLayout layout = cluster.shards() == 1 ? layout(config) : null;
         return config.asMember(
@@ -63,7 +63,7 @@ final class MemberDirectory {
     }
 
     /** The host is not taken from the directory: a server must not open itself to the network without being told to. */
-    private static Peer formerPlace(ServerConfig config, String name, String raftAddress) throws IOException {
+    private static Peer formerAddress(ServerConfig config, String name, String raftAddress) throws IOException {
         Peer known = Peer.at(raftAddress);
         String listening = config.server().host();
         if (!reaches(known.host(), listening)) {

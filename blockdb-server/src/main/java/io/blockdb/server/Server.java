@@ -3,7 +3,7 @@ package io.blockdb.server;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.blockdb.db.Clocks;
 import io.blockdb.io.Environment;
-import io.blockdb.server.config.FileFailure;
+import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.node.Node;
@@ -29,7 +29,7 @@ public final class Server implements AutoCloseable {
     private final Environment environment;
     private final JoinFiles files;
     private final CompletableFuture<IOException> failure = new CompletableFuture<>();
-    private volatile Serving serving;
+    private volatile ServerInstance instance;
 
     @GuardedBy("this")
     private @Nullable RedisServer redis;
@@ -37,11 +37,11 @@ public final class Server implements AutoCloseable {
     @GuardedBy("this")
     private boolean closed;
 
-    private Server(ServerConfig config, Environment environment, JoinFiles files, Serving serving) {
+    private Server(ServerConfig config, Environment environment, JoinFiles files, ServerInstance instance) {
         this.config = config;
         this.environment = environment;
         this.files = files;
-        this.serving = serving;
+        this.instance = instance;
     }
 
     /**
@@ -78,8 +78,8 @@ public final class Server implements AutoCloseable {
                 Certificates.read(config.tls(), Clocks.calendar().instant());
         JoinFiles files = new JoinFiles(config.database().dataDir());
         files.recover();
-        Server server =
-                new Server(config, environment, files, Serving.start(files.applyTo(config), certificates, environment));
+        Server server = new Server(
+                config, environment, files, ServerInstance.start(files.applyTo(config), certificates, environment));
         try {
             if (config.redis().enabled()) {
                 server.startRedis(certificates);
@@ -96,10 +96,10 @@ public final class Server implements AutoCloseable {
         redis = RedisServer.start(
                 config,
                 certificates,
-                serving.node(),
-                serving.gate(),
-                serving.memory(),
-                serving.metrics(),
+                instance.node(),
+                instance.gate(),
+                instance.memory(),
+                instance.metrics(),
                 Version.number(),
                 new ClusterJoin(this, config, files)::start);
     }
@@ -125,7 +125,7 @@ public final class Server implements AutoCloseable {
         requireRunning();
         boolean changed = false;
         try {
-            serving.close();
+            instance.close();
             change.run();
             changed = true;
         } finally {
@@ -138,16 +138,17 @@ public final class Server implements AutoCloseable {
             if (!changed) {
                 files.recover();
             }
-            serving = Serving.start(files.applyTo(config), serving.shown().get(), environment);
+            instance =
+                    ServerInstance.start(files.applyTo(config), instance.shown().get(), environment);
             if (!isClustered()) {
                 node().awaitOpen();
             }
             if (redis != null) {
-                redis.serve(serving.node(), serving.gate(), serving.memory(), serving.metrics());
+                redis.serve(instance.node(), instance.gate(), instance.memory(), instance.metrics());
             }
         } catch (IOException | RuntimeException e) {
             IOException fatal = new IOException(
-                    "the server cannot continue after CLUSTERJOIN: " + FileFailure.text(e) + ". Start it again", e);
+                    "the server cannot continue after CLUSTERJOIN: " + FileErrorText.text(e) + ". Start it again", e);
             failure.complete(fatal);
             throw fatal;
         }
@@ -166,7 +167,7 @@ public final class Server implements AutoCloseable {
 
     /** Whether this server is a member of a cluster, or is about to become one. */
     boolean isClustered() {
-        return serving.config().cluster().clustered();
+        return instance.config().cluster().clustered();
     }
 
     /**
@@ -201,23 +202,23 @@ public final class Server implements AutoCloseable {
 
     /** The node that this server serves. */
     Node node() {
-        return serving.node();
+        return instance.node();
     }
 
     /** All routes. */
     List<Route> routes() {
-        return serving.http().routes();
+        return instance.http().routes();
     }
 
     /** The port that the server listens on. */
     public int port() {
-        return serving.http().port();
+        return instance.http().port();
     }
 
     /** Applies new certificates while the server is running. */
     synchronized void reload(@Nullable Certificates certificates) {
         if (certificates != null) {
-            serving.replaceCertificates(certificates);
+            instance.replaceCertificates(certificates);
             if (redis != null) {
                 redis.replaceCertificates(certificates);
             }
@@ -232,7 +233,7 @@ public final class Server implements AutoCloseable {
             closed = true;
             listening = redis;
         }
-        Serving last = serving;
+        ServerInstance last = instance;
         try (last) {
             if (listening != null) {
                 listening.close();

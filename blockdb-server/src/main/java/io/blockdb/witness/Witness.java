@@ -115,15 +115,17 @@ public final class Witness implements Closeable {
      *
      * @throws IOException if the checkpoint cannot be stored. Nothing is signed then
      */
-    public Verdict add(byte[] body) throws IOException {
+    public AddCheckpointResponse add(byte[] body) throws IOException {
         try {
-            AddCheckpoint request = AddCheckpoint.parse(body);
+            AddCheckpointRequest request = AddCheckpointRequest.parse(body);
             SignedNote note = request.note();
             List<Log> named = logs.stream()
                     .filter(log -> log.origin.equals(note.origin()))
                     .toList();
             if (named.isEmpty()) {
-                return refusal(Verdict.UNKNOWN_LOG, "this witness does not know the log: ask its operator to add it");
+                return refusal(
+                        AddCheckpointResponse.UNKNOWN_LOG,
+                        "this witness does not know the log: ask its operator to add it");
             }
             List<SignedNote.Line> trusted = new ArrayList<>();
             for (Log log : named) {
@@ -133,24 +135,27 @@ public final class Witness implements Closeable {
                 }
             }
             if (trusted.isEmpty()) {
-                return refusal(Verdict.UNTRUSTED, "no key that this witness has for the log has signed the checkpoint");
+                return refusal(
+                        AddCheckpointResponse.UNTRUSTED,
+                        "no key that this witness has for the log has signed the checkpoint");
             }
             if (request.oldSize() > note.treeSize()) {
                 return refusal(
-                        Verdict.MALFORMED,
+                        AddCheckpointResponse.MALFORMED,
                         "the old size " + request.oldSize() + " exceeds the checkpoint's, " + note.treeSize());
             }
             // The other lines are evidence for auditors. They give way if there is no room for the cosignature.
             boolean full = note.signatures().size() == Checkpoint.SIGNATURES_MAX;
             return decide(request, full ? note.signedBy(trusted.subList(0, 1)) : note);
         } catch (MalformedException e) {
-            return refusal(Verdict.MALFORMED, e.getMessage());
+            return refusal(AddCheckpointResponse.MALFORMED, e.getMessage());
         } catch (ProofException e) {
-            return refusal(Verdict.UNTRUSTED, e.reason());
+            return refusal(AddCheckpointResponse.UNTRUSTED, e.reason());
         }
     }
 
-    private synchronized Verdict decide(AddCheckpoint request, SignedNote note) throws IOException {
+    private synchronized AddCheckpointResponse decide(AddCheckpointRequest request, SignedNote note)
+            throws IOException {
         if (closed) {
             throw new IOException("the witness is closed");
         }
@@ -159,7 +164,7 @@ public final class Witness implements Closeable {
         long size = last == null ? 0 : last.treeSize();
         Hash root = last == null ? MerkleTree.EMPTY_ROOT : last.root();
         if (request.oldSize() != size) {
-            return new Verdict(Verdict.OTHER_SIZE, size + "\n");
+            return new AddCheckpointResponse(AddCheckpointResponse.OTHER_SIZE, size + "\n");
         }
         if (!new ConsistencyProof(size, note.treeSize(), request.proof()).proves(root, note.root())) {
             // Anybody can send a wrong proof. Only the log can sign two roots for one size.
@@ -167,7 +172,7 @@ public final class Witness implements Closeable {
                 LOG.error("the log {} has signed two histories. First:\n{}Now:\n{}", note.origin(), last, note);
             }
             return refusal(
-                    Verdict.INCONSISTENT,
+                    AddCheckpointResponse.INCONSISTENT,
                     "the checkpoint of size " + note.treeSize() + " is not proved to continue the one of size " + size
                             + " that this witness has cosigned");
         }
@@ -178,11 +183,11 @@ public final class Witness implements Closeable {
             files.store(next.values());
             newest = next;
         }
-        return new Verdict(Verdict.COSIGNED, line.toString());
+        return new AddCheckpointResponse(AddCheckpointResponse.COSIGNED, line.toString());
     }
 
-    private static Verdict refusal(int status, String reason) {
-        return new Verdict(status, reason + "\n");
+    private static AddCheckpointResponse refusal(int status, String reason) {
+        return new AddCheckpointResponse(status, reason + "\n");
     }
 
     @Override

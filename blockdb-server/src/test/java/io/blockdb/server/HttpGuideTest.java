@@ -122,8 +122,8 @@ class HttpGuideTest {
         for (int i = 1; i < words.length; i++) {
             words[i] = words[i].replace("8080", "0").replace("./", temp + "/");
         }
-        Arguments arguments =
-                Arguments.parse(List.of(words).subList(1, words.length).toArray(new String[0]));
+        ServerArguments arguments =
+                ServerArguments.parse(List.of(words).subList(1, words.length).toArray(new String[0]));
         ServerConfig config = new ConfigReader(arguments.settings(), Map.of(), arguments.file())
                 .read()
                 .config();

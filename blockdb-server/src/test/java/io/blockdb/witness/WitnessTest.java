@@ -66,7 +66,9 @@ class WitnessTest {
 
     private static byte[] request(int history, int from, int to) throws MalformedException {
         List<Hash> proof = ConsistencyProof.build(leaves(history, to), from, to).path();
-        return new AddCheckpoint(from, proof, note(history, to)).toString().getBytes(UTF_8);
+        return new AddCheckpointRequest(from, proof, note(history, to))
+                .toString()
+                .getBytes(UTF_8);
     }
 
     private static int status(Witness witness, String body) throws IOException {
@@ -82,14 +84,14 @@ class WitnessTest {
     void cosignsOnlyWhatContinuesTheLastCheckpoint() throws Exception {
         try (Witness witness = open(disk, LOGS)) {
             assertNull(witness.newest(SignedNote.hashOf(ORIGIN)));
-            Verdict first = witness.add(request(0, 0, 3));
+            AddCheckpointResponse first = witness.add(request(0, 0, 3));
             assertNotNull(witness.key().lineIn(note(0, 3).with(SignedNote.signatures(first.body()))));
             assertEquals(note(0, 3) + first.body(), String.valueOf(witness.newest(SignedNote.hashOf(ORIGIN))));
 
             var before = disk.snapshot();
             assertEquals(first, witness.add(request(0, 3, 3)));
-            assertEquals(new Verdict(409, "3\n"), witness.add(request(0, 0, 5)));
-            assertEquals(new Verdict(409, "3\n"), witness.add(request(1, 1, 2)));
+            assertEquals(new AddCheckpointResponse(409, "3\n"), witness.add(request(0, 0, 5)));
+            assertEquals(new AddCheckpointResponse(409, "3\n"), witness.add(request(1, 1, 2)));
             assertEquals(422, witness.add(request(1, 3, 3)).status());
             assertEquals(422, witness.add(request(1, 3, 7)).status());
             assertEquals(422, status(witness, "old 3\n\n" + note(0, 7)));
@@ -151,8 +153,8 @@ class WitnessTest {
             for (int round = 0; round < 10; round++) {
                 try (Witness witness = open(new MemoryFileSystem(), LOGS)) {
                     CyclicBarrier start = new CyclicBarrier(histories);
-                    List<Future<Verdict>> verdicts = threads.invokeAll(requests.stream()
-                            .<Callable<Verdict>>map(request -> () -> {
+                    List<Future<AddCheckpointResponse>> verdicts = threads.invokeAll(requests.stream()
+                            .<Callable<AddCheckpointResponse>>map(request -> () -> {
                                 start.await();
                                 return witness.add(request);
                             })

@@ -1,6 +1,6 @@
 package io.blockdb.bucket;
 
-import io.blockdb.bucket.S3Calls.Answer;
+import io.blockdb.bucket.S3HttpClient.Response;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -22,11 +22,11 @@ final class S3Bucket implements Bucket {
     private static final byte[] NO_BODY = {};
 
     private final S3Url url;
-    private final S3Calls calls;
+    private final S3HttpClient calls;
 
     S3Bucket(S3Url url, Map<String, String> variables) {
         this.url = url;
-        this.calls = new S3Calls(url, variables);
+        this.calls = new S3HttpClient(url, variables);
     }
 
     @Override
@@ -47,13 +47,13 @@ final class S3Bucket implements Bucket {
                     "x-amz-object-lock-retain-until-date",
                     lockedUntil.truncatedTo(ChronoUnit.SECONDS).toString());
         }
-        Answer answer = calls.send("PUT", Buckets.checkName(name), Map.of(), headers, content, SHORT_ANSWER);
-        if (answer.status() != 412) {
-            answer.require();
+        Response response = calls.send("PUT", Buckets.checkName(name), Map.of(), headers, content, SHORT_ANSWER);
+        if (response.status() != 412) {
+            response.require();
             return true;
         }
         // An earlier attempt may have stored it, and lost the answer.
-        Answer there = calls.send("GET", name, Map.of(), Map.of(), NO_BODY, content.length);
+        Response there = calls.send("GET", name, Map.of(), Map.of(), NO_BODY, content.length);
         boolean longer = there.status() == 200 && there.body() == null;
         return !longer && Arrays.equals(there.require(), content);
     }
@@ -61,13 +61,13 @@ final class S3Bucket implements Bucket {
     @Override
     public byte @Nullable [] get(String name, @Nullable String version, int limit) throws IOException {
         Map<String, String> query = version == null ? Map.of() : Map.of("versionId", version);
-        Answer answer = calls.send("GET", Buckets.checkName(name), query, Map.of(), NO_BODY, limit);
-        return isAbsent(answer) ? null : answer.require();
+        Response response = calls.send("GET", Buckets.checkName(name), query, Map.of(), NO_BODY, limit);
+        return isAbsent(response) ? null : response.require();
     }
 
     /** Any other 404 is about the bucket, or comes from a server that is not S3. */
-    private static boolean isAbsent(Answer answer) {
-        return answer.is("NoSuchKey") || answer.is("NoSuchVersion");
+    private static boolean isAbsent(Response response) {
+        return response.is("NoSuchKey") || response.is("NoSuchVersion");
     }
 
     @Override
@@ -80,8 +80,8 @@ final class S3Bucket implements Bucket {
         for (int pages = 0; pages < PAGES_MAX; pages++) {
             // In a bucket with versions, SeaweedFS repeats the name after which it should begin.
             query.put("max-keys", Integer.toString(Math.min(PAGE - 1, limit - names.size()) + 1));
-            Xml page = page(query, "ListBucketResult");
-            for (Xml object : page.all("Contents")) {
+            XmlElement page = page(query, "ListBucketResult");
+            for (XmlElement object : page.all("Contents")) {
                 String name = name(object, prefix);
                 String before = names.isEmpty() ? after : names.get(names.size() - 1);
                 if (name == null || name.equals(before)) {
@@ -110,8 +110,8 @@ final class S3Bucket implements Bucket {
     public void versions(String prefix, Visitor visitor) throws IOException {
         Map<String, String> query = new HashMap<>(Map.of("versions", "", "prefix", url.prefix() + prefix));
         for (int pages = 0; pages < PAGES_MAX; pages++) {
-            Xml page = page(query, "ListVersionsResult");
-            for (Xml element : page.children()) {
+            XmlElement page = page(query, "ListVersionsResult");
+            for (XmlElement element : page.children()) {
                 boolean marker = element.name().equals("DeleteMarker");
                 String name = marker || element.name().equals("Version") ? name(element, prefix) : null;
                 if (name != null) {
@@ -137,13 +137,13 @@ final class S3Bucket implements Bucket {
         return new IOException("the listing of " + url + " does not end");
     }
 
-    private Xml page(Map<String, String> query, String root) throws IOException {
-        return Xml.parse(
+    private XmlElement page(Map<String, String> query, String root) throws IOException {
+        return XmlElement.parse(
                 calls.send("GET", "", query, Map.of(), NO_BODY, PAGE_BYTES_MAX).require(), root);
     }
 
     /** Returns null for what {@link #put} cannot have written, such as the folder that a console has made. */
-    private @Nullable String name(Xml object, String prefix) {
+    private @Nullable String name(XmlElement object, String prefix) {
         String key = object.text("Key");
         String name = key.startsWith(url.prefix() + prefix)
                 ? key.substring(url.prefix().length())
@@ -151,7 +151,7 @@ final class S3Bucket implements Bucket {
         return Buckets.isName(name) ? name : null;
     }
 
-    private Instant time(Xml version) throws IOException {
+    private Instant time(XmlElement version) throws IOException {
         try {
             return Instant.parse(version.text("LastModified"));
         } catch (DateTimeParseException malformed) {
@@ -162,9 +162,9 @@ final class S3Bucket implements Bucket {
     @Override
     public void delete(String name) throws IOException {
         for (String id : ids(Buckets.checkName(name))) {
-            Answer answer = calls.send("DELETE", name, Map.of("versionId", id), Map.of(), NO_BODY, SHORT_ANSWER);
-            if (!isAbsent(answer)) {
-                answer.require();
+            Response response = calls.send("DELETE", name, Map.of("versionId", id), Map.of(), NO_BODY, SHORT_ANSWER);
+            if (!isAbsent(response)) {
+                response.require();
             }
         }
         if (!ids(name).isEmpty()) {

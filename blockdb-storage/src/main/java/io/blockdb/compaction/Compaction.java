@@ -1,7 +1,7 @@
 package io.blockdb.compaction;
 
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -67,9 +67,9 @@ public record Compaction(
      * The version after this compaction.
      *
      * @param version the version for which it was picked, or a later one after further flushes
-     * @param outputs the files written by {@link CompactionRun}, or {@link #moved}
+     * @param outputs the files written by {@link CompactionJob}, or {@link #moved}
      */
-    public Version applyTo(Version version, List<SstableInfo> outputs) {
+    public IndexVersion applyTo(IndexVersion version, List<SstableInfo> outputs) {
         return version.afterCompaction(inputs(), outputs);
     }
 }

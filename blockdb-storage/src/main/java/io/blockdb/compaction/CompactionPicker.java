@@ -1,7 +1,7 @@
 package io.blockdb.compaction;
 
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *       data inserted in key order is written only once. Small files are merged instead, because otherwise their number
  *       would keep growing.
  *   <li>A compaction reads at most 25 full files, unless a single file and its overlap have more. To keep the overlap
- *       small, an output is ended when it overlaps 10 full files of the level below it ({@link CompactionRun}), and a
+ *       small, an output is ended when it overlaps 10 full files of the level below it ({@link CompactionJob}), and a
  *       file with a larger overlap is not moved without being rewritten.
  *   <li>From level 1 on, the file with the smallest overlap relative to its size is chosen, together with other files
  *       in the same key range.
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The same version always gives the same choice. Threading: immutable.
  */
 public final class CompactionPicker {
-    private static final int LAST_LEVEL = Version.LEVELS - 1;
+    private static final int LAST_LEVEL = IndexVersion.LEVELS - 1;
 
     /** A read pays for compacting this many bytes. It loses less time than that takes, but somebody waits for it. */
     private static final int BYTES_PER_READ = 256;
@@ -48,7 +48,7 @@ public final class CompactionPicker {
     }
 
     /** The next compaction, or null if no level exceeds its limit. */
-    public @Nullable Compaction pick(Version version) {
+    public @Nullable Compaction pick(IndexVersion version) {
         int chosen = -1;
         double highest = 0;
         for (int level = 0; level < LAST_LEVEL; level++) {
@@ -75,7 +75,7 @@ public final class CompactionPicker {
      * leaves. The result is 0 if and only if there is nothing to pick. Overlapping data that must be rewritten is not
      * counted.
      */
-    public long compactionDebt(Version version) {
+    public long compactionDebt(IndexVersion version) {
         long debt = 0;
         long arriving = 0;
         for (int level = 0; level < LAST_LEVEL; level++) {
@@ -90,13 +90,13 @@ public final class CompactionPicker {
         return debt;
     }
 
-    private boolean isOver(Version version, int level) {
+    private boolean isOver(IndexVersion version, int level) {
         return level == 0
                 ? version.level(0).size() >= options.level0Threshold()
                 : version.totalBytes(level) > options.levelBytesMax(level);
     }
 
-    private double score(Version version, int level) {
+    private double score(IndexVersion version, int level) {
         return level == 0
                 ? (double) version.level(0).size() / options.level0Threshold()
                 : (double) version.totalBytes(level) / options.levelBytesMax(level);
@@ -108,13 +108,13 @@ public final class CompactionPicker {
      * After how many reads of a version it pays to compact level 0 before it is full, because each read searches all
      * its files. 0 if it never does.
      */
-    public static long readsWorthCompacting(Version version) {
+    public static long readsWorthCompacting(IndexVersion version) {
         int runs = version.level(0).size() + Math.min(1, version.level(1).size());
         return runs < 2 ? 0 : Math.max(READS_MIN, (version.totalBytes(0) + version.totalBytes(1)) / BYTES_PER_READ);
     }
 
     /** A compaction of level 0, which must not be empty. */
-    public Compaction pickLevel0(Version version) {
+    public Compaction pickLevel0(IndexVersion version) {
         List<SstableInfo> oldestFirst = new ArrayList<>(version.level(0));
         Collections.reverse(oldestFirst);
         List<SstableInfo> movable = movable(version, oldestFirst);
@@ -130,11 +130,11 @@ public final class CompactionPicker {
     }
 
     /** The files that overlap no older file, none in level 1, and not too many in level 2. */
-    private List<SstableInfo> movable(Version version, List<SstableInfo> oldestFirst) {
+    private List<SstableInfo> movable(IndexVersion version, List<SstableInfo> oldestFirst) {
         List<SstableInfo> movable = new ArrayList<>();
         for (int i = 0; i < oldestFirst.size(); i++) {
             SstableInfo file = oldestFirst.get(i);
-            KeyRange range = KeyRange.of(file);
+            CompactionRange range = CompactionRange.of(file);
             boolean alone = oldestFirst.subList(0, i).stream().noneMatch(range::overlaps);
             if (alone && isMovable(version, 0, file)) {
                 movable.add(file);
@@ -147,16 +147,16 @@ public final class CompactionPicker {
      * Chooses the oldest file, and then, from old to new, files that overlap the chosen ones or are small, each with
      * the older files that it overlaps. Stops when the next file would exceed the limit.
      */
-    private List<SstableInfo> mergeable(Version version, List<SstableInfo> oldestFirst) {
+    private List<SstableInfo> mergeable(IndexVersion version, List<SstableInfo> oldestFirst) {
         List<SstableInfo> chosen = List.of(oldestFirst.get(0));
-        KeyRange range = KeyRange.of(chosen);
+        CompactionRange range = CompactionRange.of(chosen);
         for (int newest = 1; newest < oldestFirst.size(); newest++) {
             SstableInfo file = oldestFirst.get(newest);
             if (!range.overlaps(file) && !options.isSmall(file.fileSize())) {
                 continue;
             }
             List<SstableInfo> more = closure(oldestFirst.subList(0, newest + 1), range.with(file));
-            KeyRange wider = KeyRange.of(more);
+            CompactionRange wider = CompactionRange.of(more);
             long bytes = Compaction.bytes(more) + Compaction.bytes(below(version, 0, wider));
             if (bytes > options.inputBytesMax()) {
                 break;
@@ -168,8 +168,8 @@ public final class CompactionPicker {
     }
 
     /** All of these files that overlap the range, or the range extended by such files. */
-    private static List<SstableInfo> closure(List<SstableInfo> files, KeyRange begun) {
-        KeyRange range = begun;
+    private static List<SstableInfo> closure(List<SstableInfo> files, CompactionRange begun) {
+        CompactionRange range = begun;
         List<SstableInfo> inside = List.of();
         while (true) {
             List<SstableInfo> found = files.stream().filter(range::overlaps).toList();
@@ -177,19 +177,19 @@ public final class CompactionPicker {
                 return found;
             }
             inside = found;
-            range = KeyRange.of(found);
+            range = CompactionRange.of(found);
         }
     }
 
     // ---- The levels below
 
-    private Compaction pickSorted(Version version, int level) {
+    private Compaction pickSorted(IndexVersion version, int level) {
         SstableInfo best = null;
         double least = Double.POSITIVE_INFINITY;
         List<SstableInfo> movable = new ArrayList<>();
         long surplus = version.totalBytes(level) - options.levelBytesMax(level);
         for (SstableInfo file : version.level(level)) {
-            double ratio = (double) Compaction.bytes(below(version, level, KeyRange.of(file))) / file.fileSize();
+            double ratio = (double) Compaction.bytes(below(version, level, CompactionRange.of(file))) / file.fileSize();
             if (ratio < least) {
                 best = file;
                 least = ratio;
@@ -209,28 +209,28 @@ public final class CompactionPicker {
     }
 
     /** The file, and neighbours that can be added without overlapping more files of the next level. */
-    private List<SstableInfo> widened(Version version, int level, SstableInfo file) {
-        List<SstableInfo> lower = below(version, level, KeyRange.of(file));
+    private List<SstableInfo> widened(IndexVersion version, int level, SstableInfo file) {
+        List<SstableInfo> lower = below(version, level, CompactionRange.of(file));
         if (lower.isEmpty()) {
             return List.of(file);
         }
-        KeyRange range = KeyRange.of(lower).with(file);
+        CompactionRange range = CompactionRange.of(lower).with(file);
         List<SstableInfo> upper = version.overlapping(level, range.from(), range.to());
-        boolean drawsInMore = below(version, level, KeyRange.of(upper)).size() > lower.size();
+        boolean drawsInMore = below(version, level, CompactionRange.of(upper)).size() > lower.size();
         boolean tooMuch = Compaction.bytes(upper) + Compaction.bytes(lower) > options.inputBytesMax();
         return drawsInMore || tooMuch ? List.of(file) : upper;
     }
 
     // ---- Both
 
-    private boolean isMovable(Version version, int level, SstableInfo file) {
-        KeyRange range = KeyRange.of(file);
+    private boolean isMovable(IndexVersion version, int level, SstableInfo file) {
+        CompactionRange range = CompactionRange.of(file);
         return below(version, level, range).isEmpty()
                 && Compaction.bytes(below(version, level + 1, range)) <= options.grandparentBytesMax();
     }
 
     /** The files of the next level that overlap the range. */
-    private static List<SstableInfo> below(Version version, int level, KeyRange range) {
+    private static List<SstableInfo> below(IndexVersion version, int level, CompactionRange range) {
         return level < LAST_LEVEL ? version.overlapping(level + 1, range.from(), range.to()) : List.of();
     }
 
@@ -238,8 +238,8 @@ public final class CompactionPicker {
         return new Compaction(level, upper, List.of(), List.of(), true);
     }
 
-    private static Compaction merge(Version version, int level, List<SstableInfo> upper) {
-        KeyRange range = KeyRange.of(upper);
+    private static Compaction merge(IndexVersion version, int level, List<SstableInfo> upper) {
+        CompactionRange range = CompactionRange.of(upper);
         List<SstableInfo> lower = below(version, level, range);
         for (SstableInfo file : lower) {
             range = range.with(file);

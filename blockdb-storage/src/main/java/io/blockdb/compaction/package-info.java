@@ -1,6 +1,6 @@
 /**
  * Merges SSTables into larger, sorted levels: {@link io.blockdb.compaction.CompactionPicker} chooses what to compact,
- * and {@link io.blockdb.compaction.CompactionRun} does it. Compaction never drops entries, because every revision of a
+ * and {@link io.blockdb.compaction.CompactionJob} does it. Compaction never drops entries, because every revision of a
  * key is kept permanently.
  */
 @NullMarked

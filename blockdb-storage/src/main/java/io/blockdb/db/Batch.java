@@ -5,8 +5,8 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.ParallelPrecompute;
 import io.blockdb.ledger.StoredValue;
-import io.blockdb.ledger.WorkAhead;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import java.nio.charset.StandardCharsets;
@@ -250,7 +250,8 @@ public final class Batch {
             return this;
         }
         @Nullable BlockEntry[] entries = new BlockEntry[operations.size()];
-        try (WorkAhead<BlockEntry> ahead = WorkAhead.start(entries.length, blockBytes, this::makeEntry)) {
+        try (ParallelPrecompute<BlockEntry> ahead =
+                ParallelPrecompute.start(entries.length, blockBytes, this::makeEntry)) {
             for (int i = 0; i < entries.length; i++) {
                 BlockEntry made = ahead == null ? null : ahead.made(i);
                 entries[i] = made == null ? makeEntry(i) : made;

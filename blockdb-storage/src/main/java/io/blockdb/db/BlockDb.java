@@ -6,30 +6,30 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.audit.Scrubber;
 import io.blockdb.db.audit.Verifier;
-import io.blockdb.db.commit.Appender;
-import io.blockdb.db.commit.Founding;
+import io.blockdb.db.commit.BlockAppender;
+import io.blockdb.db.commit.LedgerBootstrap;
 import io.blockdb.db.commit.LocalReplication;
-import io.blockdb.db.commit.StoppedMember;
-import io.blockdb.db.commit.Sweeper;
-import io.blockdb.db.commit.Writes;
+import io.blockdb.db.commit.OfflineMemberReplication;
+import io.blockdb.db.commit.RetentionSweeper;
+import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.copies.Backup;
 import io.blockdb.db.copies.ProofExport;
 import io.blockdb.db.format.DataDirectory;
-import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexMaintenance;
-import io.blockdb.db.open.Opener;
-import io.blockdb.db.proved.Provers;
+import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.open.DatabaseOpener;
+import io.blockdb.db.proved.TableProvers;
 import io.blockdb.db.search.FieldIndexVerifier;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.search.UniqueLookup;
-import io.blockdb.db.signing.Signing;
-import io.blockdb.db.signing.SystemWrites;
-import io.blockdb.db.state.BlockInfos;
-import io.blockdb.db.state.Erasing;
+import io.blockdb.db.signing.SigningService;
+import io.blockdb.db.signing.SystemTableWriter;
+import io.blockdb.db.state.BlockInfoCache;
+import io.blockdb.db.state.ErasureOperations;
 import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadView;
+import io.blockdb.db.state.ReadViewFactory;
 import io.blockdb.db.state.StatsReader;
-import io.blockdb.db.state.View;
-import io.blockdb.db.state.Views;
 import io.blockdb.io.Environment;
 import io.blockdb.io.FileSystem;
 import io.blockdb.proof.Checkpoint;
@@ -83,28 +83,28 @@ public final class BlockDb implements AutoCloseable {
     private final Environment.Clock clock;
     private final Engine engine;
     private final LedgerState state;
-    private final Appender appender;
+    private final BlockAppender appender;
     private final @Nullable IndexMaintenance maintenance;
-    private final Writes writes;
+    private final WritePath writePath;
     private final Scrubber scrubber;
-    private final Signing signing;
-    private final Erasing erasing;
-    private final Sweeper sweeper;
+    private final SigningService signing;
+    private final ErasureOperations erasing;
+    private final RetentionSweeper sweeper;
     private final StatsReader figures;
-    private final BlockInfos blocks;
-    private final Views views;
+    private final BlockInfoCache blocks;
+    private final ReadViewFactory views;
     private final Transactions transactions;
     private final ShardLedger shard;
     private final FieldIndexes fieldIndexes;
-    private final Provers provers;
+    private final TableProvers provers;
     private final List<String> recoveryNotes;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     private BlockDb(
             DataDirectory directory,
             Options options,
-            Opener.Opened opened,
-            Function<Appender, @Nullable Replication> replicating) {
+            DatabaseOpener.OpenResult opened,
+            Function<BlockAppender, @Nullable Replication> replicating) {
         this.directory = directory;
         this.options = options;
         this.clock = options.environment().clock();
@@ -112,22 +112,23 @@ public final class BlockDb implements AutoCloseable {
         this.maintenance = opened.maintenance();
         this.recoveryNotes = List.copyOf(opened.notes());
         this.fieldIndexes = new FieldIndexes(directory, options, state);
-        this.appender = new Appender(state, new UniqueLookup(state, fieldIndexes));
+        this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes));
         this.engine = new Engine(state, appender);
         Replication replication = replicating.apply(appender);
-        this.writes = new Writes(state, fieldIndexes, options, replication);
+        this.writePath = new WritePath(state, fieldIndexes, options, replication);
         this.scrubber = new Scrubber(directory, options, state);
-        SystemWrites own = operations -> writes.system(operations, "");
-        this.signing = new Signing(directory, options, state, own, replication);
-        this.provers = new Provers(directory, options, state, signing, own, replication);
-        this.blocks = new BlockInfos(state);
-        this.views = new Views(state, clock, blocks);
-        this.transactions = new Transactions(this::present, state.catalog(), writes, state.timings());
-        this.shard = new ShardLedger(state, views, writes);
-        this.erasing = new Erasing(state, directory, options.environment().fileSystem());
+        SystemTableWriter own = operations -> writePath.system(operations, "");
+        this.signing = new SigningService(directory, options, state, own, replication);
+        this.provers = new TableProvers(directory, options, state, signing, own, replication);
+        this.blocks = new BlockInfoCache(state);
+        this.views = new ReadViewFactory(state, clock, blocks);
+        this.transactions = new Transactions(this::present, state.catalog(), writePath, state.timings());
+        this.shard = new ShardLedger(state, views, writePath);
+        this.erasing =
+                new ErasureOperations(state, directory, options.environment().fileSystem());
         fieldIndexes.begin();
         this.figures = new StatsReader(directory, options, state, maintenance, recoveryNotes);
-        this.sweeper = new Sweeper(
+        this.sweeper = new RetentionSweeper(
                 state,
                 views,
                 blocks,
@@ -152,9 +153,9 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException if a file cannot be read or written
      */
     public static BlockDb open(Path directory, Options options) throws IOException {
-        StoppedMember member = !options.readOnly()
+        OfflineMemberReplication member = !options.readOnly()
                         && DataDirectory.belongsToMember(options.environment().fileSystem(), directory)
-                ? new StoppedMember(directory)
+                ? new OfflineMemberReplication(directory)
                 : null;
         BlockDb database =
                 open(directory, options, appender -> member != null ? member : new LocalReplication(appender, options));
@@ -164,7 +165,7 @@ public final class BlockDb implements AutoCloseable {
                     throw member.refusal();
                 }
             }
-            new Founding(database.directory, options, database.appender).runOrClose(database::close);
+            new LedgerBootstrap(database.directory, options, database.appender).runOrClose(database::close);
         }
         return database;
     }
@@ -195,14 +196,15 @@ public final class BlockDb implements AutoCloseable {
         return open(directory, options, appender -> null);
     }
 
-    private static BlockDb open(Path directory, Options options, Function<Appender, @Nullable Replication> replication)
+    private static BlockDb open(
+            Path directory, Options options, Function<BlockAppender, @Nullable Replication> replication)
             throws IOException {
         FileSystem files = options.environment().fileSystem();
         DataDirectory data = options.readOnly()
                 ? DataDirectory.openBesideWriter(files, directory)
                 : DataDirectory.open(files, directory, false, options.createIfMissing());
         try {
-            Opener.Opened opened = opener(data, options).open();
+            DatabaseOpener.OpenResult opened = opener(data, options).open();
             BlockDb database = new BlockDb(data, options, opened, replication);
             database.scrubber.start();
             database.provers.begin();
@@ -213,9 +215,9 @@ public final class BlockDb implements AutoCloseable {
         }
     }
 
-    private static Opener opener(DataDirectory directory, Options options) {
+    private static DatabaseOpener opener(DataDirectory directory, Options options) {
         Resources resources = options.resources();
-        return new Opener(
+        return new DatabaseOpener(
                 directory,
                 options,
                 resources == null ? null : resources.shared(),
@@ -237,7 +239,7 @@ public final class BlockDb implements AutoCloseable {
     public Commit put(TableName table, byte[] key, byte[] value) throws IOException {
         checkOpen();
         transactions.awaitUnlocked(List.of(new Operation.Put(table, key, value, 0)));
-        return writes.put(table, key, value);
+        return writePath.put(table, key, value);
     }
 
     /**
@@ -266,7 +268,7 @@ public final class BlockDb implements AutoCloseable {
     public Commit write(WriteBatch batch) throws IOException {
         checkOpen();
         transactions.awaitUnlocked(batch.operations());
-        return writes.write(batch);
+        return writePath.write(batch);
     }
 
     /**
@@ -342,7 +344,7 @@ public final class BlockDb implements AutoCloseable {
     /** As {@link #createTable(TableName, TablePolicy, boolean)}, and records the author. */
     public Commit createTable(TableName table, TablePolicy policy, boolean erasable, String author) throws IOException {
         checkOpen();
-        return writes.system(List.of(new Operation.CreateTable(table, policy, erasable)), author);
+        return writePath.system(List.of(new Operation.CreateTable(table, policy, erasable)), author);
     }
 
     /**
@@ -357,7 +359,7 @@ public final class BlockDb implements AutoCloseable {
     /** As {@link #alterTable(TableName, boolean)}, and records the author. */
     public Commit alterTable(TableName table, boolean erasable, String author) throws IOException {
         checkOpen();
-        return writes.system(List.of(new Operation.AlterTable(table, erasable)), author);
+        return writePath.system(List.of(new Operation.AlterTable(table, erasable)), author);
     }
 
     /**
@@ -371,7 +373,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        return writes.define(List.of(new Operation.CreateIndex(table, name, fields, false)), author);
+        return writePath.define(List.of(new Operation.CreateIndex(table, name, fields, false)), author);
     }
 
     /**
@@ -382,7 +384,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit createUniqueIndex(TableName table, String name, String fields, String author) throws IOException {
         checkOpen();
-        return writes.define(List.of(new Operation.CreateIndex(table, name, fields, true)), author);
+        return writePath.define(List.of(new Operation.CreateIndex(table, name, fields, true)), author);
     }
 
     /**
@@ -392,7 +394,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public Commit deleteIndex(TableName table, String name, String author) throws IOException {
         checkOpen();
-        return writes.system(List.of(new Operation.DeleteIndex(table, name)), author);
+        return writePath.system(List.of(new Operation.DeleteIndex(table, name)), author);
     }
 
     /** The declared indexes, sorted by table and name, and how far each is built. */
@@ -413,7 +415,7 @@ public final class BlockDb implements AutoCloseable {
 
     /** The principals that may use the database over a network, and their credentials. */
     public Principals principals() {
-        return new Principals(this::view, state, writes, options.environment());
+        return new Principals(this::view, state, writePath, options.environment());
     }
 
     // ---- Erasing
@@ -421,7 +423,7 @@ public final class BlockDb implements AutoCloseable {
     /** The retention rules and legal holds, which decide what may be erased, and when. */
     public Retention retention() {
         checkOpen();
-        return new Retention(this::view, writes, sweeper);
+        return new Retention(this::view, writePath, sweeper);
     }
 
     /**
@@ -579,7 +581,7 @@ public final class BlockDb implements AutoCloseable {
         return new Snapshot(views.present(), fieldIndexes);
     }
 
-    private View view() {
+    private ReadView view() {
         checkOpen();
         return views.now();
     }
@@ -722,7 +724,7 @@ public final class BlockDb implements AutoCloseable {
     /** Proofs that a revision is the newest, that a key is absent, or that a list is complete. */
     public ProvedTables provedTables() {
         checkOpen();
-        return new ProvedTables(provers, writes);
+        return new ProvedTables(provers, writePath);
     }
 
     /** All signing keys of this ledger, active and retired, oldest first. */
@@ -910,8 +912,8 @@ public final class BlockDb implements AutoCloseable {
         scrubber.close();
         provers.close();
         signing.stop();
-        writes.close();
-        Index index = state.index();
+        writePath.close();
+        LsmIndex index = state.index();
         try (directory;
                 index) {
             try {

@@ -1,7 +1,7 @@
 package io.blockdb.db;
 
 import io.blockdb.io.Environment;
-import io.blockdb.io.TimeText;
+import io.blockdb.io.MessageTimeFormat;
 import java.time.InstantSource;
 import org.jspecify.annotations.Nullable;
 
@@ -46,8 +46,9 @@ public record Clocks(long time, long machine, long newestBlock) {
         long jump = machine - time;
         if (Math.abs(jump) > DIFFERENCE_MICROS_MAX) {
             return "The clock of this machine has jumped " + (jump > 0 ? "ahead" : "back") + " by "
-                    + TimeText.length(jump)
-                    + ": it says " + TimeText.instant(machine) + ", and the time in use is " + TimeText.instant(time)
+                    + MessageTimeFormat.length(jump)
+                    + ": it says " + MessageTimeFormat.instant(machine) + ", and the time in use is "
+                    + MessageTimeFormat.instant(time)
                     + ". If the clock is right, restart, or wait 10 minutes; if not, set it.";
         }
         if (newestBlock - time > DIFFERENCE_MICROS_MAX) {
@@ -65,7 +66,8 @@ public record Clocks(long time, long machine, long newestBlock) {
 
     /** The clock's time and the newest block's time, as text that continues "the clock:". */
     public String difference() {
-        return "it says " + TimeText.instant(time) + ", and the newest block is from " + TimeText.instant(newestBlock)
-                + ", " + TimeText.length(newestBlock - time) + (newestBlock > time ? " later" : " earlier");
+        return "it says " + MessageTimeFormat.instant(time) + ", and the newest block is from "
+                + MessageTimeFormat.instant(newestBlock) + ", " + MessageTimeFormat.length(newestBlock - time)
+                + (newestBlock > time ? " later" : " earlier");
     }
 }

@@ -6,7 +6,7 @@ import io.blockdb.db.copies.BucketAudit;
 import io.blockdb.db.copies.BucketObjects;
 import io.blockdb.db.copies.BucketRestore;
 import io.blockdb.db.copies.BucketWriter;
-import io.blockdb.db.copies.StampCopy;
+import io.blockdb.db.copies.TimeStampCopier;
 import io.blockdb.proof.CheckpointVerifier;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public final class ContinuousBackup {
     private final BucketWriter writer;
-    private final StampCopy stamps;
+    private final TimeStampCopier stamps;
 
     /**
      * Sends nothing yet.
@@ -38,7 +38,7 @@ public final class ContinuousBackup {
      */
     public ContinuousBackup(Bucket bucket, Duration lock, List<BackupShard> shards, BackupSource.Cuts cuts) {
         this.writer = new BucketWriter(new BucketObjects(bucket, lock), shards, cuts);
-        this.stamps = new StampCopy(bucket, lock);
+        this.stamps = new TimeStampCopier(bucket, lock);
     }
 
     /**
@@ -117,9 +117,9 @@ public final class ContinuousBackup {
                 .run(new BucketAudit(objects, trusted, progress), height, time);
     }
 
-    private static BucketRestore.Opened openOnce(Path directory, Options options) throws IOException {
+    private static BucketRestore.ShardState openOnce(Path directory, Options options) throws IOException {
         try (BlockDb db = BlockDb.open(directory, options)) {
-            return new BucketRestore.Opened(db.shard().layout(), db.shard().open(db.snapshot()));
+            return new BucketRestore.ShardState(db.shard().layout(), db.shard().open(db.snapshot()));
         }
     }
 }

@@ -6,7 +6,7 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
-import io.blockdb.db.commit.Appender;
+import io.blockdb.db.commit.BlockAppender;
 import io.blockdb.db.state.LedgerState;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public final class Engine {
     private final LedgerState state;
-    private final Appender appender;
+    private final BlockAppender appender;
 
-    Engine(LedgerState state, Appender appender) {
+    Engine(LedgerState state, BlockAppender appender) {
         this.state = state;
         this.appender = appender;
     }
@@ -264,6 +264,6 @@ public final class Engine {
      * working until the index must be flushed. While the ledger tree is broken, there are no proofs.
      */
     public @Nullable String upkeepProblem() {
-        return state.upkeepProblem();
+        return state.maintenanceProblem();
     }
 }

@@ -5,7 +5,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.TablesTable;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.Publication;
+import io.blockdb.db.state.VisibilityTracker;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -35,7 +35,7 @@ public final class LedgerEntries implements Closeable {
 
     /** As {@link BlockDb#ledgerEntries}. */
     static LedgerEntries of(LedgerState state, long end, Environment.Clock clock) throws IOException {
-        Publication.Published seen = state.published();
+        VisibilityTracker.PublishedState seen = state.published();
         return new LedgerEntries(
                 state.blocksFrom(0),
                 Math.min(end, seen.entries()),

@@ -7,8 +7,8 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.Publication;
-import io.blockdb.db.state.View;
+import io.blockdb.db.state.ReadView;
+import io.blockdb.db.state.VisibilityTracker;
 import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
 import java.util.Arrays;
@@ -60,7 +60,7 @@ public final class LedgerFeed {
      * @throws IllegalArgumentException if the sequence is greater
      */
     public FeedReader reader(long sequence) throws IOException {
-        Publication.Published seen = state.published();
+        VisibilityTracker.PublishedState seen = state.published();
         if (sequence < 0 || sequence > seen.entries()) {
             throw new IllegalArgumentException(
                     "entry " + sequence + " is not published: the ledger ends before entry " + seen.entries());
@@ -94,7 +94,7 @@ public final class LedgerFeed {
         int count = 0;
         try (EntryCursor cursor = state.index().cursor(table)) {
             for (boolean there = end > from && cursor.seek(key, end - 1); there; there = cursor.next()) {
-                if (cursor.sequence() < from || !View.isAt(cursor, key)) {
+                if (cursor.sequence() < from || !ReadView.isAt(cursor, key)) {
                     break;
                 }
                 if (count == max) {

@@ -4,7 +4,7 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.BlockEntry;
-import io.blockdb.memtable.Keyed;
+import io.blockdb.memtable.KeyedEntry;
 import io.blockdb.proof.EntryLeaf;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ public record Planned(
         byte[] value,
         byte[] salt,
         long expiresAt,
-        @Nullable BlockEntry prepared) implements Keyed {
+        @Nullable BlockEntry prepared) implements KeyedEntry {
     private static final byte[] EMPTY = {};
 
     /** A put or delete with its prepared entry. */

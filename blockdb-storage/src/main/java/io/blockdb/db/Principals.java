@@ -5,13 +5,13 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.PasswordHash;
 import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
-import io.blockdb.db.commit.Writes;
+import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.PrincipalsTable;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.View;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.io.Environment;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -39,15 +39,15 @@ public final class Principals {
 
     private static final int ID_BYTES = 8;
 
-    private final Supplier<View> views;
+    private final Supplier<ReadView> views;
     private final LedgerState state;
-    private final Writes writes;
+    private final WritePath writePath;
     private final Environment environment;
 
-    Principals(Supplier<View> views, LedgerState state, Writes writes, Environment environment) {
+    Principals(Supplier<ReadView> views, LedgerState state, WritePath writePath, Environment environment) {
         this.views = views;
         this.state = state;
-        this.writes = writes;
+        this.writePath = writePath;
         this.environment = environment;
     }
 
@@ -65,7 +65,7 @@ public final class Principals {
     private record Change(List<Operation> operations, int erasures) {}
 
     private interface Changing {
-        Change from(View view) throws IOException;
+        Change from(ReadView view) throws IOException;
     }
 
     // ---- Who there is
@@ -88,7 +88,7 @@ public final class Principals {
         return find(views.get(), id);
     }
 
-    private static @Nullable Principal find(View view, String id) throws IOException {
+    private static @Nullable Principal find(ReadView view, String id) throws IOException {
         if (!Principal.isId(id)) {
             return null;
         }
@@ -137,7 +137,7 @@ public final class Principals {
      * @param token the id of the API token that the principal has shown; empty for its password; null for neither
      */
     public List<Condition.Unchanged> basis(String id, @Nullable String token) throws IOException {
-        View view = views.get();
+        ReadView view = views.get();
         Condition.Unchanged principal = unchanged(view, PrincipalsTable.principalKey(id));
         if (token == null) {
             return List.of(principal);
@@ -152,7 +152,7 @@ public final class Principals {
                 new Condition.Unchanged(SystemTables.CREDENTIALS, key, password == null ? -1 : password.sequence()));
     }
 
-    private static Condition.Unchanged unchanged(View view, byte[] key) throws IOException {
+    private static Condition.Unchanged unchanged(ReadView view, byte[] key) throws IOException {
         return new Condition.Unchanged(SystemTables.PRINCIPALS, key, view.newestSequence(SystemTables.PRINCIPALS, key));
     }
 
@@ -279,7 +279,7 @@ public final class Principals {
      * The operation that erases the value of a key in {@code _credentials}; empty if there is no value or it is erased
      * already.
      */
-    private static List<Operation> erasure(View view, byte[] key, String reason) throws IOException {
+    private static List<Operation> erasure(ReadView view, byte[] key, String reason) throws IOException {
         Revision current = view.credential(key);
         return current == null || current.state() != Revision.State.PRESENT
                 ? List.of()
@@ -290,7 +290,7 @@ public final class Principals {
         for (int attempt = 1; ; attempt++) {
             Change change = changing.from(views.get());
             try {
-                Commit commit = writes.system(change.operations(), author);
+                Commit commit = writePath.system(change.operations(), author);
                 for (int i = 0; i < change.erasures(); i++) {
                     state.index().erasures().await(commit.sequence() + i);
                 }
@@ -324,7 +324,7 @@ public final class Principals {
      * @param rounds number of hash iterations if the principal does not exist
      */
     public @Nullable Proven byPassword(String name, char[] password, int rounds) throws IOException {
-        View view = views.get();
+        ReadView view = views.get();
         Principal principal = named(name);
         Revision found = principal == null ? null : view.credential(CredentialsTable.passwordKey(principal.id()));
         byte[] value = found == null ? null : found.value();
@@ -351,7 +351,7 @@ public final class Principals {
      * @param timeMicros the current time, in microseconds since the Unix epoch
      */
     public @Nullable Proven byToken(TokenText shown, long timeMicros) throws IOException {
-        View view = views.get();
+        ReadView view = views.get();
         Revision found = view.credential(PrincipalsTable.tokenKey(shown.principal(), shown.id()));
         byte[] value = found == null ? null : found.value();
         if (found == null || value == null || !shown.matches(CredentialsTable.tokenDigest(value))) {

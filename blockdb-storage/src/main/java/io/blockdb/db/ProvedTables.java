@@ -1,8 +1,8 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.commit.Writes;
-import io.blockdb.db.proved.Provers;
+import io.blockdb.db.commit.WritePath;
+import io.blockdb.db.proved.TableProvers;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import java.io.IOException;
@@ -25,12 +25,12 @@ public final class ProvedTables {
     /** The largest limit of a page. */
     public static final int LIMIT_MAX = 1000;
 
-    private final Provers provers;
-    private final Writes writes;
+    private final TableProvers provers;
+    private final WritePath writePath;
 
-    ProvedTables(Provers provers, Writes writes) {
+    ProvedTables(TableProvers provers, WritePath writePath) {
         this.provers = provers;
-        this.writes = writes;
+        this.writePath = writePath;
     }
 
     /**
@@ -41,7 +41,7 @@ public final class ProvedTables {
      * @throws RefusedException if the table does not exist, or is switched off and was never proved
      */
     public Commit set(TableName table, boolean proved, String author) throws IOException {
-        return writes.define(List.of(new Operation.SetProved(table, proved)), author);
+        return writePath.define(List.of(new Operation.SetProved(table, proved)), author);
     }
 
     /** Whether a table is proved. */

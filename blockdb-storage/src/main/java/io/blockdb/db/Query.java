@@ -2,16 +2,16 @@ package io.blockdb.db;
 
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
-import io.blockdb.db.find.Criteria;
-import io.blockdb.db.find.Matcher;
-import io.blockdb.db.find.Outputs;
-import io.blockdb.db.find.Outputs.Role;
+import io.blockdb.db.find.FieldGapCollector;
+import io.blockdb.db.find.GroupAggregator;
+import io.blockdb.db.find.ParsedQuery;
 import io.blockdb.db.find.Projection;
+import io.blockdb.db.find.QueryMatcher;
+import io.blockdb.db.find.QueryOutputs;
+import io.blockdb.db.find.QueryOutputs.Role;
 import io.blockdb.db.find.SearchPosition;
 import io.blockdb.db.find.SortField;
-import io.blockdb.db.find.Survey;
-import io.blockdb.db.find.Totals;
-import io.blockdb.db.find.Where;
+import io.blockdb.db.find.WhereClause;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,10 +31,10 @@ public final class Query {
     public static final long SCAN_MAX = 1_000_000;
 
     private final TableName table;
-    private final Where where;
+    private final WhereClause where;
     private final String order;
     private final List<SortField> sortFields;
-    private final Outputs outputs;
+    private final QueryOutputs outputs;
     private final int limit;
     private final long scanMax;
     private final boolean counting;
@@ -43,10 +43,10 @@ public final class Query {
 
     private Query(
             TableName table,
-            Where where,
+            WhereClause where,
             String order,
             List<SortField> sortFields,
-            Outputs outputs,
+            QueryOutputs outputs,
             int limit,
             long scanMax,
             boolean counting,
@@ -66,7 +66,7 @@ public final class Query {
 
     /** All entries of a table. */
     public static Query of(TableName table) {
-        return new Query(table, Where.NONE, "", List.of(), Outputs.NONE, 1000, SCAN_MAX, false, true, null);
+        return new Query(table, WhereClause.NONE, "", List.of(), QueryOutputs.NONE, 1000, SCAN_MAX, false, true, null);
     }
 
     /**
@@ -77,7 +77,16 @@ public final class Query {
      */
     public Query where(String conditions) {
         return new Query(
-                table, Where.parse(conditions), order, sortFields, outputs, limit, scanMax, counting, indexed, after);
+                table,
+                WhereClause.parse(conditions),
+                order,
+                sortFields,
+                outputs,
+                limit,
+                scanMax,
+                counting,
+                indexed,
+                after);
     }
 
     /**
@@ -230,7 +239,7 @@ public final class Query {
      * @param value null if it was erased
      */
     public Map<String, @Nullable Object> select(byte @Nullable [] value) {
-        return Projection.of(isGrouped() ? Outputs.NONE : outputs, value);
+        return Projection.of(isGrouped() ? QueryOutputs.NONE : outputs, value);
     }
 
     /**
@@ -240,7 +249,7 @@ public final class Query {
      */
     @Internal
     public Hits merged(List<Hits> parts) {
-        Hits page = isGrouped() ? Totals.merged(outputs, limit, parts) : new Hits(List.of(), 0, true, 0, null);
+        Hits page = isGrouped() ? GroupAggregator.merged(outputs, limit, parts) : new Hits(List.of(), 0, true, 0, null);
         String index = parts.get(0).index();
         return new Hits(
                 List.of(),
@@ -248,7 +257,7 @@ public final class Query {
                 page.complete(),
                 parts.stream().mapToLong(Hits::examined).sum(),
                 parts.stream().allMatch(part -> Objects.equals(part.index(), index)) ? index : null,
-                Survey.merged(parts),
+                FieldGapCollector.merged(parts),
                 page.groups());
     }
 
@@ -287,7 +296,7 @@ public final class Query {
      * compare with each other, and with those of a search if the query has an order.
      */
     public Hits.@Nullable Hit match(Revision entry) {
-        byte[] place = new Matcher(criteria(), done -> {}).place(entry.value());
+        byte[] place = new QueryMatcher(criteria(), done -> {}).place(entry.value());
         return place == null
                 ? null
                 : new Hits.Hit(
@@ -297,9 +306,9 @@ public final class Query {
                         entry);
     }
 
-    Criteria criteria() {
+    ParsedQuery criteria() {
         boolean grouped = isGrouped();
-        return new Criteria(
+        return new ParsedQuery(
                 table,
                 where,
                 sortFields,

@@ -1,10 +1,10 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.commit.Sweeper;
-import io.blockdb.db.commit.Writes;
+import io.blockdb.db.commit.RetentionSweeper;
+import io.blockdb.db.commit.WritePath;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.db.state.RetentionReader;
-import io.blockdb.db.state.View;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,13 +20,13 @@ import java.util.function.Supplier;
  * <p>Threading: any thread.
  */
 public final class Retention {
-    private final Supplier<View> views;
-    private final Writes writes;
-    private final Sweeper sweeper;
+    private final Supplier<ReadView> views;
+    private final WritePath writePath;
+    private final RetentionSweeper sweeper;
 
-    Retention(Supplier<View> views, Writes writes, Sweeper sweeper) {
+    Retention(Supplier<ReadView> views, WritePath writePath, RetentionSweeper sweeper) {
         this.views = views;
-        this.writes = writes;
+        this.writePath = writePath;
         this.sweeper = sweeper;
     }
 
@@ -43,7 +43,7 @@ public final class Retention {
      *     {@link #eraseAfter}
      */
     public Commit keep(TableName table, Duration period, String author) throws IOException {
-        return writes.define(List.of(Operation.SetRetention.of(table, period, null)), author);
+        return writePath.define(List.of(Operation.SetRetention.of(table, period, null)), author);
     }
 
     /**
@@ -54,7 +54,7 @@ public final class Retention {
      * @throws RefusedException if the table is not erasable, or the period is shorter than that of {@link #keep}
      */
     public Commit eraseAfter(TableName table, Duration period, String author) throws IOException {
-        return writes.define(List.of(Operation.SetRetention.of(table, null, period)), author);
+        return writePath.define(List.of(Operation.SetRetention.of(table, null, period)), author);
     }
 
     /**
@@ -77,7 +77,7 @@ public final class Retention {
      */
     public Commit placeHold(String name, TableName table, byte[] prefix, String reason, String author)
             throws IOException {
-        return writes.define(List.of(new Operation.PlaceHold(name, table, prefix.clone(), reason)), author);
+        return writePath.define(List.of(new Operation.PlaceHold(name, table, prefix.clone(), reason)), author);
     }
 
     /**
@@ -87,7 +87,7 @@ public final class Retention {
      * @throws RefusedException if no hold of this name stands
      */
     public Commit releaseHold(String name, String reason, String author) throws IOException {
-        return writes.define(List.of(new Operation.ReleaseHold(name, reason)), author);
+        return writePath.define(List.of(new Operation.ReleaseHold(name, reason)), author);
     }
 
     /** The holds that stand, sorted by name. */

@@ -5,7 +5,7 @@ import io.blockdb.db.copies.Backup;
 import io.blockdb.db.copies.CutBackup;
 import io.blockdb.db.format.KnownBackups;
 import io.blockdb.db.index.OpenLedger;
-import io.blockdb.db.signing.Signing;
+import io.blockdb.db.signing.SigningService;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -31,9 +31,9 @@ public final class ShardBackups implements BackupSource, BackupShard {
     private final Path root;
     private final Options options;
     private final OpenLedger open;
-    private final Signing signing;
+    private final SigningService signing;
 
-    ShardBackups(Path root, Options options, OpenLedger open, Signing signing) {
+    ShardBackups(Path root, Options options, OpenLedger open, SigningService signing) {
         this.root = root;
         this.options = options;
         this.open = open;
@@ -59,7 +59,8 @@ public final class ShardBackups implements BackupSource, BackupShard {
         KnownBackups.record(
                 environment.fileSystem(),
                 root,
-                new KnownBackups.Known(Path.of(directory), environment.clock().micros(), blocks - 1));
+                new KnownBackups.KnownBackup(
+                        Path.of(directory), environment.clock().micros(), blocks - 1));
         return sign(blocks);
     }
 

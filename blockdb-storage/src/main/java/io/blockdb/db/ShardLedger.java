@@ -6,15 +6,15 @@ import io.blockdb.base.Internal;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.ReadRanges;
-import io.blockdb.db.commit.Writes;
+import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.LevelTable;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.TransactionsTable;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.Views;
+import io.blockdb.db.state.ReadViewFactory;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.CommitRecord;
@@ -54,9 +54,9 @@ public final class ShardLedger {
     private static final long ERASE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final LedgerState state;
-    private final Views views;
-    private final Writes writes;
-    private final LastBlock blocks;
+    private final ReadViewFactory views;
+    private final WritePath writePath;
+    private final LastBlockCache blocks;
 
     /**
      * A block that must not be read without an entry of another ledger.
@@ -68,11 +68,11 @@ public final class ShardLedger {
      */
     public record Dependency(long height, long firstSequence, LedgerId ledger, long sequence) {}
 
-    ShardLedger(LedgerState state, Views views, Writes writes) {
+    ShardLedger(LedgerState state, ReadViewFactory views, WritePath writePath) {
         this.state = state;
         this.views = views;
-        this.writes = writes;
-        this.blocks = new LastBlock(state.ledger());
+        this.writePath = writePath;
+        this.blocks = new LastBlockCache(state.ledger());
     }
 
     /** The shards that this ledger is one of, or null if it is no shard. */
@@ -84,7 +84,7 @@ public final class ShardLedger {
 
     /** Makes this ledger a shard. It must have no entries of clients. Repeating it writes nothing. */
     public void declare(ShardLayout layout) throws IOException {
-        Commit unused = writes.system(
+        Commit unused = writePath.system(
                 List.of(
                         new Operation.RaiseLevel(ShardsTable.LEVEL, LevelTable.WRITER),
                         new Operation.DeclareShards(layout)),
@@ -104,12 +104,12 @@ public final class ShardLedger {
 
     /** The definitions without those that ask for nothing. */
     public List<Operation> needed(List<Operation> definitions) throws IOException {
-        return writes.needed(definitions);
+        return writePath.needed(definitions);
     }
 
     /** As {@code Store.define}, for this ledger alone. */
     public Commit define(List<Operation> definitions, String author) throws IOException {
-        return writes.define(definitions, author);
+        return writePath.define(definitions, author);
     }
 
     /** The properties of a table, whether it was created or not. */
@@ -125,13 +125,13 @@ public final class ShardLedger {
     public Commit write(
             String author, List<Operation> operations, List<Condition> conditions, byte @Nullable [] requestId)
             throws IOException {
-        return writes.write(operations, author, requestId, ReadRanges.joined(conditions));
+        return writePath.write(operations, author, requestId, ReadRanges.joined(conditions));
     }
 
     /** As {@link BlockDb#writeAsync}. The future fails with a {@link LockedException} if an open part is in the way. */
     public CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor answers) {
         try {
-            return writes.writeAsync(batch, answers);
+            return writePath.writeAsync(batch, answers);
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -142,7 +142,7 @@ public final class ShardLedger {
      * thread, so what depends on it must not block.
      */
     public CompletableFuture<Commit> endWithNext(Operation.EndPart step, Duration patience) throws IOException {
-        return writes.systemWithNext(step, patience);
+        return writePath.systemWithNext(step, patience);
     }
 
     /** The parts that are open in a snapshot, in the order of the ledger. */
@@ -213,7 +213,7 @@ public final class ShardLedger {
         List<Operation> all = erasures(sequences, reason);
         for (int attempt = 1; ; attempt++) {
             try {
-                return writes.system(all, author);
+                return writePath.system(all, author);
             } catch (LockedException e) {
                 if (attempt == ERASE_ATTEMPTS || Thread.currentThread().isInterrupted()) {
                     throw e;
@@ -227,7 +227,7 @@ public final class ShardLedger {
     Commit sweep(List<Long> sequences, String reason, Operation.Sweep progress) throws IOException {
         List<Operation> all = erasures(sequences, reason);
         all.add(progress);
-        return writes.system(all, "");
+        return writePath.system(all, "");
     }
 
     private List<Operation> erasures(List<Long> sequences, String reason) throws IOException {

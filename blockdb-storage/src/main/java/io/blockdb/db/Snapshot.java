@@ -5,10 +5,10 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.StateTable;
 import io.blockdb.db.search.FieldIndexes;
-import io.blockdb.db.search.Search;
+import io.blockdb.db.search.QueryExecution;
+import io.blockdb.db.state.ReadView;
+import io.blockdb.db.state.ReadViewFactory;
 import io.blockdb.db.state.RetentionReader;
-import io.blockdb.db.state.View;
-import io.blockdb.db.state.Views;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -25,15 +25,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class Snapshot {
-    private final View view;
+    private final ReadView view;
     private final long height;
     private final FieldIndexes indexes;
 
-    Snapshot(Views.Moment moment, FieldIndexes indexes) {
+    Snapshot(ReadViewFactory.Moment moment, FieldIndexes indexes) {
         this(moment.view(), moment.height(), indexes);
     }
 
-    private Snapshot(View view, long height, FieldIndexes indexes) {
+    private Snapshot(ReadView view, long height, FieldIndexes indexes) {
         this.indexes = indexes;
         this.view = view;
         this.height = height;
@@ -131,9 +131,9 @@ public final class Snapshot {
      */
     @Internal
     public Hits search(Query query, Runnable goingOn, Map<byte[], Snapshot> replaced) throws IOException {
-        NavigableMap<byte[], View> views = new TreeMap<>(Arrays::compareUnsigned);
+        NavigableMap<byte[], ReadView> views = new TreeMap<>(Arrays::compareUnsigned);
         replaced.forEach((key, other) -> views.put(key, other.view));
-        return new Search(view, indexes, query.criteria(), goingOn, views).run();
+        return new QueryExecution(view, indexes, query.criteria(), goingOn, views).run();
     }
 
     /**

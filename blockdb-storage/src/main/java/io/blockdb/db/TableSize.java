@@ -2,8 +2,8 @@ package io.blockdb.db;
 
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
-import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexState;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.sstable.SharedSstable;
 import io.blockdb.sstable.Sstable;
@@ -22,7 +22,7 @@ public record TableSize(long entries, boolean estimated) {
 
     /** The current size of a table. */
     public static TableSize of(BlockDb db, TableName table) throws IOException {
-        Index index = db.engine().state().index();
+        LsmIndex index = db.engine().state().index();
         for (; ; ) {
             IndexState now = index.state();
             if (now.tables().acquire()) {
@@ -35,9 +35,9 @@ public record TableSize(long entries, boolean estimated) {
         }
     }
 
-    private static TableSize of(Index index, IndexState now, TableName table) throws IOException {
+    private static TableSize of(LsmIndex index, IndexState now, TableName table) throws IOException {
         long entries = count(now.active().cursor(table));
-        for (IndexState.Frozen frozen : now.frozen()) {
+        for (IndexState.FrozenMemtable frozen : now.frozen()) {
             entries += count(frozen.memtable().cursor(table));
         }
         boolean estimated = false;

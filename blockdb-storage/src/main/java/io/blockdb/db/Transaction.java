@@ -3,7 +3,7 @@ package io.blockdb.db;
 import io.blockdb.base.TableName;
 import io.blockdb.db.commit.KeyMap;
 import io.blockdb.db.commit.ReadRanges;
-import io.blockdb.db.state.View;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.locks.LockMode;
 import io.blockdb.locks.LockOwner;
 import io.blockdb.locks.LockTarget;
@@ -192,7 +192,7 @@ public final class Transaction implements AutoCloseable {
      */
     public byte @Nullable [] getForUpdate(TableName table, byte[] key) throws IOException {
         checkWritable(table);
-        View.checkKey(key);
+        ReadView.checkKey(key);
         lock(LockTarget.key(table, key.clone()), LockMode.EXCLUSIVE);
         Snapshot newer = transactions.snapshot();
         if (newer.newestSequence(table, key) != snapshot.newestSequence(table, key)) {
@@ -207,7 +207,7 @@ public final class Transaction implements AutoCloseable {
      */
     public CompletableFuture<Void> lockAsync(TableName table, byte[] key) {
         checkWritable(table);
-        View.checkKey(key);
+        ReadView.checkKey(key);
         return lockAsync(LockTarget.key(table, key.clone()));
     }
 
@@ -300,7 +300,7 @@ public final class Transaction implements AutoCloseable {
      */
     public void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException {
         checkWritable(table);
-        View.checkKey(key);
+        ReadView.checkKey(key);
         if (transactions.policy(table) == TablePolicy.WRITE_ONCE && expiresAt == 0) {
             Written written = writes.get(table, key);
             byte[] present = written != null ? written.value() : value(read(table, key));

@@ -1,18 +1,18 @@
 package io.blockdb.db;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.commit.Writes;
+import io.blockdb.db.commit.WritePath;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.db.rules.TransactionsTable;
 import io.blockdb.locks.DeadlockException;
 import io.blockdb.locks.LockInfo;
 import io.blockdb.locks.LockMode;
 import io.blockdb.locks.LockOwner;
+import io.blockdb.locks.LockTable;
 import io.blockdb.locks.LockTarget;
 import io.blockdb.locks.LockWait;
-import io.blockdb.locks.Locks;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,10 +49,10 @@ public final class Transactions {
     private static final Duration WAIT_MAX = Duration.ofSeconds(10);
 
     private final Supplier<Snapshot> snapshots;
-    private final Catalog catalog;
-    private final Writes writes;
+    private final TableCatalog catalog;
+    private final WritePath writePath;
     private final Timings timings;
-    private final Locks locks = new Locks(Batch.OPERATIONS_MAX + Batch.CONDITIONS_MAX, LOCKS_MAX);
+    private final LockTable locks = new LockTable(Batch.OPERATIONS_MAX + Batch.CONDITIONS_MAX, LOCKS_MAX);
     private final AtomicLong begun = new AtomicLong();
     private final LongAdder open = new LongAdder();
     private final LongAdder committed = new LongAdder();
@@ -64,10 +64,10 @@ public final class Transactions {
     private volatile boolean recordsOutcomes;
 
     /** @param snapshots returns a snapshot of the database as it is now */
-    Transactions(Supplier<Snapshot> snapshots, Catalog catalog, Writes writes, Timings timings) {
+    Transactions(Supplier<Snapshot> snapshots, TableCatalog catalog, WritePath writePath, Timings timings) {
         this.snapshots = snapshots;
         this.catalog = catalog;
-        this.writes = writes;
+        this.writePath = writePath;
         this.timings = timings;
     }
 
@@ -124,7 +124,7 @@ public final class Transactions {
     public TransactionOutcome abort(String id, String reason) throws IOException {
         recordOutcomes();
         try {
-            Commit unused = writes.system(List.of(new Operation.EndTransaction(id, false, reason)), "");
+            Commit unused = writePath.system(List.of(new Operation.EndTransaction(id, false, reason)), "");
         } catch (RefusedException e) {
             if (e.reason() != RefusedException.Reason.TRANSACTION_ENDED) {
                 throw e;
@@ -143,7 +143,7 @@ public final class Transactions {
             byte[] level = snapshots.get().get(SystemTables.FORMAT, LevelTable.KEY);
             if (level == null || LevelTable.parse(level) < TransactionsTable.LEVEL) {
                 try {
-                    Commit unused = writes.system(
+                    Commit unused = writePath.system(
                             List.of(new Operation.RaiseLevel(TransactionsTable.LEVEL, LevelTable.WRITER)), "");
                 } catch (RefusedException e) {
                     if (e.reason() != RefusedException.Reason.LEVEL_CONFLICT) {
@@ -314,7 +314,7 @@ public final class Transactions {
 
     /** Writes the batch of a transaction, which has all locks that it needs. */
     Commit commit(WriteBatch batch) throws IOException {
-        return writes.write(batch);
+        return writePath.write(batch);
     }
 
     /**
@@ -342,7 +342,7 @@ public final class Transactions {
     /** As {@link BlockDb#writeAsync}. Waits for locks as {@link #awaitUnlocked} does, but blocks no thread. */
     CompletableFuture<Commit> writeAsync(WriteBatch batch, Executor answers) throws IOException {
         if (locks.isIdle()) {
-            return writes.writeAsync(batch, answers);
+            return writePath.writeAsync(batch, answers);
         }
         return inTime(locks.awaitUnlocked(targets(batch.operations())))
                 // Not on the thread that released the lock: it has its own work to do.
@@ -352,7 +352,7 @@ public final class Transactions {
     /** Writes the batch of a transaction, which has all locks that it needs. */
     CompletableFuture<Commit> commitAsync(WriteBatch batch, Executor answers) {
         try {
-            return writes.writeAsync(batch, answers);
+            return writePath.writeAsync(batch, answers);
         } catch (IOException | RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }

@@ -106,10 +106,10 @@ final class ChronicleMappedFile implements MappedFile {
         MappedBytesStore bytes = checked(position, Byte.BYTES);
         try {
             byte value = bytes.readByte(position);
-            Mapping.throwPendingFault();
+            FileMapper.throwPendingFault();
             return value;
         } catch (InternalError e) {
-            throw Mapping.unreadable(file, size, position, Byte.BYTES, e);
+            throw FileMapper.unreadable(file, size, position, Byte.BYTES, e);
         }
     }
 
@@ -118,10 +118,10 @@ final class ChronicleMappedFile implements MappedFile {
         MappedBytesStore bytes = checked(position, Integer.BYTES);
         try {
             int value = bytes.readInt(position);
-            Mapping.throwPendingFault();
+            FileMapper.throwPendingFault();
             return SWAP ? Integer.reverseBytes(value) : value;
         } catch (InternalError e) {
-            throw Mapping.unreadable(file, size, position, Integer.BYTES, e);
+            throw FileMapper.unreadable(file, size, position, Integer.BYTES, e);
         }
     }
 
@@ -130,10 +130,10 @@ final class ChronicleMappedFile implements MappedFile {
         MappedBytesStore bytes = checked(position, Long.BYTES);
         try {
             long value = bytes.readLong(position);
-            Mapping.throwPendingFault();
+            FileMapper.throwPendingFault();
             return SWAP ? Long.reverseBytes(value) : value;
         } catch (InternalError e) {
-            throw Mapping.unreadable(file, size, position, Long.BYTES, e);
+            throw FileMapper.unreadable(file, size, position, Long.BYTES, e);
         }
     }
 
@@ -141,9 +141,9 @@ final class ChronicleMappedFile implements MappedFile {
     public void get(long position, byte[] target, int offset, int length) throws IOException {
         try {
             copy(position, target, offset, length);
-            Mapping.throwPendingFault();
+            FileMapper.throwPendingFault();
         } catch (InternalError e) {
-            throw Mapping.unreadable(file, size, position, length, e);
+            throw FileMapper.unreadable(file, size, position, length, e);
         }
     }
 
@@ -164,7 +164,7 @@ final class ChronicleMappedFile implements MappedFile {
 
     @Override
     public IOException damaged(InternalError error) {
-        return Mapping.unreadable(file, size, 0, 0, error);
+        return FileMapper.unreadable(file, size, 0, 0, error);
     }
 
     @Override

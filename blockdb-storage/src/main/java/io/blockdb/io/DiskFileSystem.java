@@ -89,7 +89,7 @@ public final class DiskFileSystem implements FileSystem {
 
     @Override
     public MappedFile map(Path file) throws IOException {
-        return Mapping.map(file);
+        return FileMapper.map(file);
     }
 
     @Override

@@ -84,7 +84,7 @@ final class DiskUncachedFile implements UncachedFile {
         } else {
             keep(memory);
         }
-        return new Usual(DiskReadableFile.open(file));
+        return new BufferedFallback(DiskReadableFile.open(file));
     }
 
     private static OpenOption[] directly() {
@@ -228,10 +228,10 @@ final class DiskUncachedFile implements UncachedFile {
     }
 
     /** A file that is read normally. */
-    private static final class Usual implements UncachedFile {
+    private static final class BufferedFallback implements UncachedFile {
         private final DiskReadableFile file;
 
-        Usual(DiskReadableFile file) {
+        BufferedFallback(DiskReadableFile file) {
             this.file = file;
         }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class FileLocks {
     /** The locks by identity of the file, so that a second name of the same file is recognised. */
     @GuardedBy("FileLocks.class")
-    private static final Map<Object, Held> HELD = new HashMap<>();
+    private static final Map<Object, HeldLock> HELD = new HashMap<>();
 
     /**
      * Channels of files that code from another class loader in this process has locked. Closing such a channel would
@@ -41,7 +41,7 @@ final class FileLocks {
     /** See {@link FileSystem#lock}. */
     static synchronized FileSystem.@Nullable Lock lock(Path file, boolean shared) throws IOException {
         Object key = key(file);
-        Held held = key == null ? null : HELD.get(key);
+        HeldLock held = key == null ? null : HELD.get(key);
         if (held == null) {
             held = acquire(file, shared);
         } else if (!shared || !held.shared) {
@@ -65,7 +65,7 @@ final class FileLocks {
     }
 
     @GuardedBy("FileLocks.class")
-    private static @Nullable Held acquire(Path file, boolean shared) throws IOException {
+    private static @Nullable HeldLock acquire(Path file, boolean shared) throws IOException {
         FileChannel channel = FileChannel.open(
                 file,
                 shared ? Set.of(StandardOpenOption.READ) : Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE));
@@ -77,7 +77,7 @@ final class FileLocks {
                 return null;
             }
             keep = true;
-            Held held = new Held(file, key, channel, shared);
+            HeldLock held = new HeldLock(file, key, channel, shared);
             HELD.put(key, held);
             return held;
         } catch (OverlappingFileLockException e) {
@@ -93,7 +93,7 @@ final class FileLocks {
         }
     }
 
-    private static synchronized void release(Held held) throws IOException {
+    private static synchronized void release(HeldLock held) throws IOException {
         held.owners--;
         if (held.owners == 0) {
             HELD.remove(held.key);
@@ -106,14 +106,14 @@ final class FileLocks {
     }
 
     /** One lock of the operating system, with the number of owners in this process. Guarded by the class. */
-    private static final class Held {
+    private static final class HeldLock {
         private final Path file;
         private final Object key;
         private final FileChannel channel;
         private final boolean shared;
         private int owners;
 
-        Held(Path file, Object key, FileChannel channel, boolean shared) {
+        HeldLock(Path file, Object key, FileChannel channel, boolean shared) {
             this.file = file;
             this.key = key;
             this.channel = channel;
@@ -123,10 +123,10 @@ final class FileLocks {
 
     /** The lock as seen by one owner. */
     private static final class Handle implements FileSystem.Lock {
-        private final Held held;
+        private final HeldLock held;
         private boolean closed;
 
-        Handle(Held held) {
+        Handle(HeldLock held) {
             this.held = held;
         }
 

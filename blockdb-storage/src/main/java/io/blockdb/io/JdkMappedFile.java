@@ -86,10 +86,10 @@ final class JdkMappedFile implements MappedFile {
         MappedByteBuffer[] all = checked(position, Byte.BYTES);
         try {
             byte value = all[(int) (position >>> partBits)].get(within(position));
-            Mapping.throwPendingFault();
+            FileMapper.throwPendingFault();
             return value;
         } catch (InternalError e) {
-            throw Mapping.unreadable(file, size, position, Byte.BYTES, e);
+            throw FileMapper.unreadable(file, size, position, Byte.BYTES, e);
         }
     }
 
@@ -100,11 +100,11 @@ final class JdkMappedFile implements MappedFile {
         try {
             if (within + Integer.BYTES <= 1 << partBits) {
                 int value = all[(int) (position >>> partBits)].getInt(within);
-                Mapping.throwPendingFault();
+                FileMapper.throwPendingFault();
                 return value;
             }
         } catch (InternalError e) {
-            throw Mapping.unreadable(file, size, position, Integer.BYTES, e);
+            throw FileMapper.unreadable(file, size, position, Integer.BYTES, e);
         }
         int value = 0;
         for (int i = 0; i < Integer.BYTES; i++) {
@@ -120,11 +120,11 @@ final class JdkMappedFile implements MappedFile {
         try {
             if (within + Long.BYTES <= 1 << partBits) {
                 long value = all[(int) (position >>> partBits)].getLong(within);
-                Mapping.throwPendingFault();
+                FileMapper.throwPendingFault();
                 return value;
             }
         } catch (InternalError e) {
-            throw Mapping.unreadable(file, size, position, Long.BYTES, e);
+            throw FileMapper.unreadable(file, size, position, Long.BYTES, e);
         }
         return (long) getInt(position) << 32 | getInt(position + Integer.BYTES) & 0xffffffffL;
     }
@@ -133,9 +133,9 @@ final class JdkMappedFile implements MappedFile {
     public void get(long position, byte[] target, int offset, int length) throws IOException {
         try {
             copy(position, target, offset, length);
-            Mapping.throwPendingFault();
+            FileMapper.throwPendingFault();
         } catch (InternalError e) {
-            throw Mapping.unreadable(file, size, position, length, e);
+            throw FileMapper.unreadable(file, size, position, length, e);
         }
     }
 
@@ -167,7 +167,7 @@ final class JdkMappedFile implements MappedFile {
 
     @Override
     public IOException damaged(InternalError error) {
-        return Mapping.unreadable(file, size, 0, 0, error);
+        return FileMapper.unreadable(file, size, 0, 0, error);
     }
 
     @Override

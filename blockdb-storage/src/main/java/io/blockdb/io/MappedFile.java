@@ -54,7 +54,7 @@ public interface MappedFile extends Closeable {
                     }
                 }
             } finally {
-                Mapping.throwPendingFault();
+                FileMapper.throwPendingFault();
             }
             return true;
         } catch (IOException | InternalError e) {

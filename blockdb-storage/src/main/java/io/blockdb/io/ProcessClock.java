@@ -28,7 +28,7 @@ final class ProcessClock implements Environment.Clock {
     private static final Logger LOG = LoggerFactory.getLogger(ProcessClock.class);
 
     /** The clock of this process. */
-    static final ProcessClock SYSTEM = new ProcessClock(MachineTime.SYSTEM);
+    static final ProcessClock SYSTEM = new ProcessClock(MachineClocks.SYSTEM);
 
     private static final long STEP_MICROS_MAX = 10_000_000;
     private static final long TRIAL_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -47,12 +47,12 @@ final class ProcessClock implements Environment.Clock {
 
     private static final int NANOS_PER_MICRO = 1_000;
 
-    private final MachineTime machine;
+    private final MachineClocks machine;
 
     /** The machine's time at the last comparison without a jump; in the far future during a jump. */
     private volatile long checkedMicros;
 
-    /** Microseconds to add to {@link MachineTime#nanoTime} to get this clock's time. */
+    /** Microseconds to add to {@link MachineClocks#nanoTime} to get this clock's time. */
     @GuardedBy("this")
     private long offset;
 
@@ -60,7 +60,7 @@ final class ProcessClock implements Environment.Clock {
     @GuardedBy("this")
     private long jumpedOffset;
 
-    /** When the jump was noticed, by {@link MachineTime#nanoTime}. */
+    /** When the jump was noticed, by {@link MachineClocks#nanoTime}. */
     @GuardedBy("this")
     private long jumpedNanos;
 
@@ -70,7 +70,7 @@ final class ProcessClock implements Environment.Clock {
     @GuardedBy("this")
     private long sleptNanos;
 
-    ProcessClock(MachineTime machine) {
+    ProcessClock(MachineClocks machine) {
         this.machine = machine;
         this.checkedMicros = machine.wallMicros();
         this.offset = checkedMicros - machine.nanoTime() / NANOS_PER_MICRO;
@@ -107,7 +107,7 @@ final class ProcessClock implements Environment.Clock {
             }
             LOG.warn(
                     "The machine's clock has kept its new time for 10 minutes, so it is used again. It is now {}.",
-                    TimeText.instant(wall));
+                    MessageTimeFormat.instant(wall));
             return follow(seen, wall);
         }
         if (!isStep(seen - offset)) {
@@ -117,7 +117,7 @@ final class ProcessClock implements Environment.Clock {
         }
         if (isStep(seen - offset)) {
             if (jumped) {
-                LOG.warn("The jump of the machine's clock was undone. It is now {}.", TimeText.instant(wall));
+                LOG.warn("The jump of the machine's clock was undone. It is now {}.", MessageTimeFormat.instant(wall));
             }
             return follow(seen, wall);
         }
@@ -130,9 +130,9 @@ final class ProcessClock implements Environment.Clock {
                 "The machine's clock has jumped {} by {}, to {}. BlockDB ignores the jump and continues from {}. If the new time is right,"
                         + " it is used after 10 minutes, or at once after a restart. If not, set the clock.",
                 wall > steady ? "ahead" : "back",
-                TimeText.length(wall - steady),
-                TimeText.instant(wall),
-                TimeText.instant(steady));
+                MessageTimeFormat.length(wall - steady),
+                MessageTimeFormat.instant(wall),
+                MessageTimeFormat.instant(steady));
         return steady;
     }
 

@@ -23,25 +23,25 @@ final class BlockLookup {
 
     /** Reads the block at an offset, with or without the values that have their own frames. */
     @FunctionalInterface
-    interface Reading {
-        LedgerBlock read(FrameReader reader, long offset) throws IOException;
+    interface BlockReader {
+        LedgerBlock read(SegmentReader reader, long offset) throws IOException;
     }
 
     /** Reads the block with a height, which must be below {@code head}. */
-    LedgerBlock atHeight(@Nullable LedgerPoint head, long height, Reading reading) throws IOException {
+    LedgerBlock atHeight(@Nullable LedgerPoint head, long height, BlockReader reading) throws IOException {
         checkBelow("height", height, head == null ? 0 : head.blocks());
         return read(pool.segmentOfHeight(height), height, Long.MAX_VALUE, reading);
     }
 
     /** Reads the block that contains a sequence number, which must be below {@code head}. */
-    LedgerBlock ofSequence(@Nullable LedgerPoint head, long sequence, Reading reading) throws IOException {
+    LedgerBlock ofSequence(@Nullable LedgerPoint head, long sequence, BlockReader reading) throws IOException {
         checkBelow("sequence", sequence, head == null ? 0 : head.entries());
         return read(pool.segmentOfSequence(sequence), Long.MAX_VALUE, sequence, reading);
     }
 
-    private LedgerBlock read(long number, long height, long sequence, Reading reading) throws IOException {
+    private LedgerBlock read(long number, long height, long sequence, BlockReader reading) throws IOException {
         try (Segment segment = pool.acquire(number)) {
-            FrameReader reader = new FrameReader(segment, FrameReader.SMALL_WINDOW);
+            SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
             return reading.read(reader, reader.find(pool.index(number), height, sequence));
         }
     }

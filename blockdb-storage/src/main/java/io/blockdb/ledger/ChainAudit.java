@@ -7,7 +7,7 @@ import io.blockdb.base.Position;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that the steps of a {@link LedgerWalk} fit together: every block must follow the previous one, and every
+ * Checks that the steps of a {@link LedgerScanner} fit together: every block must follow the previous one, and every
  * segment must match its seal and follow the previous segment. After unreadable data, the check continues from the next
  * readable block.
  *
@@ -85,7 +85,7 @@ public final class ChainAudit {
     }
 
     /** Adds a step that is not a block. */
-    public void add(WalkStep step) {
+    public void add(LedgerScanStep step) {
         CorruptionException damage = step.damage();
         Segment at = step.segment();
         SegmentFormat.Seal seal = step.seal();

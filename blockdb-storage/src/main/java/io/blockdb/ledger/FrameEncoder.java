@@ -66,7 +66,8 @@ final class FrameEncoder {
         int bodyEnd = frame.size();
         frame.zeros(SegmentFormat.padded(bodyEnd) - bodyEnd);
         int valueArea = frame.size();
-        try (WorkAhead<byte[]> ahead = WorkAhead.start(entries.size(), framedBytes, i -> valueFrame(entries.get(i)))) {
+        try (ParallelPrecompute<byte[]> ahead =
+                ParallelPrecompute.start(entries.size(), framedBytes, i -> valueFrame(entries.get(i)))) {
             putValueFrames(entries, table, ahead);
         }
         height = header.height();
@@ -150,7 +151,7 @@ final class FrameEncoder {
         return stored > 0;
     }
 
-    private void putValueFrames(List<BlockEntry> entries, int table, @Nullable WorkAhead<byte[]> ahead) {
+    private void putValueFrames(List<BlockEntry> entries, int table, @Nullable ParallelPrecompute<byte[]> ahead) {
         int next = table;
         for (int i = 0; i < entries.size(); i++) {
             BlockEntry entry = entries.get(i);

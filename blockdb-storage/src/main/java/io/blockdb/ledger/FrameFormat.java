@@ -48,7 +48,7 @@ import java.nio.ByteOrder;
  * has two checksums. The hashes of LEDGER.md cover the leaf data and the raw values, never compressed bytes.
  *
  * <p>Torn writes: a frame is written with one positional write, and any part of it may be missing after a crash. A
- * reader that finds a bad frame searches for later frame heads ({@link HeadSearch}).
+ * reader that finds a bad frame searches for later frame heads ({@link FrameHeadSearch}).
  *
  * <p>Later versions must keep the length of the head, its magic, checksum, nonce and offset, and the position of the
  * version, so that a reader can distinguish a newer frame from a damaged one.

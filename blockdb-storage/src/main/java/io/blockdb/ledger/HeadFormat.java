@@ -5,9 +5,9 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.io.Replacement;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -44,7 +44,7 @@ final class HeadFormat {
         out.i64(MAGIC).i32(0).i32(VERSION).i64(0);
         head.encode(out);
         out.setI32(8, SegmentFormat.crc(out.array(), 12, LENGTH - 12));
-        Replacement.write(fileSystem, directory, FILE_NAME, TEMPORARY_NAME, out.array(), LENGTH);
+        AtomicFileWriter.write(fileSystem, directory, FILE_NAME, TEMPORARY_NAME, out.array(), LENGTH);
     }
 
     /** Reads the record, which must exist. */

@@ -58,8 +58,8 @@ public final class Ledger implements AutoCloseable {
     /** Set at opening if the ledger is writable. A read-only ledger creates the tree on first use. */
     private volatile @Nullable LedgerTree tree;
 
-    private final LastSegment last;
-    private final DiskRoom room;
+    private final ActiveSegment last;
+    private final DiskSpaceGuard room;
 
     /** The offset in the last segment from which a frame is worth adding to its index. Used by the committer. */
     private long nextIndexed;
@@ -68,7 +68,7 @@ public final class Ledger implements AutoCloseable {
             Environment environment,
             Path directory,
             LedgerOptions options,
-            LedgerRecovery.Found found,
+            LedgerRecovery.RecoveryResult found,
             SegmentPool pool,
             @Nullable LedgerTree tree,
             List<String> notes,
@@ -85,10 +85,10 @@ public final class Ledger implements AutoCloseable {
         this.damage = found.damage();
         this.unfinished = found.unfinished();
         this.lookup = new BlockLookup(pool, damage);
-        this.room = new DiskRoom(environment.fileSystem(), directory, options.diskReserve());
+        this.room = new DiskSpaceGuard(environment.fileSystem(), directory, options.diskReserve());
         this.encoder = new FrameEncoder(options.inlineValueLimit());
         this.head = found.end();
-        this.last = new LastSegment(found, writer, options.readOnly());
+        this.last = new ActiveSegment(found, writer, options.readOnly());
     }
 
     /**
@@ -140,7 +140,7 @@ public final class Ledger implements AutoCloseable {
     }
 
     private static Ledger open(
-            Environment environment, Path directory, LedgerOptions options, LedgerRecovery.Found found)
+            Environment environment, Path directory, LedgerOptions options, LedgerRecovery.RecoveryResult found)
             throws IOException {
         FileSystem fileSystem = environment.fileSystem();
         SegmentPool pool = new SegmentPool(fileSystem, directory, options.openSegmentsMax(), found.lastSegment());
@@ -258,7 +258,7 @@ public final class Ledger implements AutoCloseable {
      * @param hash the block's hash
      * @param place location of its frame
      */
-    public record Appended(BlockHeader header, Hash hash, BlockPlace place) {}
+    public record AppendResult(BlockHeader header, Hash hash, BlockPlace place) {}
 
     /**
      * Appends a block without syncing it.
@@ -270,7 +270,7 @@ public final class Ledger implements AutoCloseable {
      * @throws IOException if the write failed, after which the ledger accepts no more appends. If only the creation of
      *     a new segment failed, nothing was changed, {@link #failure} stays null, and the next append tries again
      */
-    public Appended append(BlockHeader header, List<BlockEntry> entries, Position position) throws IOException {
+    public AppendResult append(BlockHeader header, List<BlockEntry> entries, Position position) throws IOException {
         last.checkAppendable();
         LedgerPoint end = head;
         LedgerPoint before = end == null ? GENESIS : end;
@@ -279,7 +279,7 @@ public final class Ledger implements AutoCloseable {
         assert header.firstSequence() == before.entries() : header;
         assert header.previousHash().equals(before.lastHash()) : header;
         SegmentWriter current = last.writer();
-        long needed = DiskRoom.upperBound(entries) - (current == null ? 0 : current.ahead());
+        long needed = DiskSpaceGuard.upperBound(entries) - (current == null ? 0 : current.ahead());
         if (room.allowed() < needed) {
             room.check(needed, tree().spaceWanted());
         }
@@ -293,8 +293,8 @@ public final class Ledger implements AutoCloseable {
             SegmentWriter segment = segmentFor(before, header, encoder.encode(header, entries));
             ByteWriter frame = encoder.placed(segment.header().nonce(), segment.end(), last.syncedBlocks(), position);
             return appendFrame(segment, frame, header, position);
-        } catch (DiskFullException | NotBegunException e) {
-            room.lookAgain();
+        } catch (DiskFullException | SegmentCreationException e) {
+            room.forceRecheck();
             throw e;
         } catch (IOException | RuntimeException | Error e) {
             last.fail(e);
@@ -302,7 +302,7 @@ public final class Ledger implements AutoCloseable {
         }
     }
 
-    private Appended appendFrame(SegmentWriter segment, ByteWriter frame, BlockHeader header, Position position)
+    private AppendResult appendFrame(SegmentWriter segment, ByteWriter frame, BlockHeader header, Position position)
             throws IOException {
         BlockPlace place = segment.next();
         room.take(segment.append(frame, lengthMax(segment)) + TreeNodes.BYTES_PER_LEAF);
@@ -319,7 +319,7 @@ public final class Ledger implements AutoCloseable {
                 header.timestamp(),
                 position,
                 segment.next());
-        return new Appended(header, hash, place);
+        return new AppendResult(header, hash, place);
     }
 
     /** Maximum length of a segment including the zeros written ahead, which must not use reserved space. */
@@ -344,12 +344,12 @@ public final class Ledger implements AutoCloseable {
     }
 
     /** The location of a value of the last appended block if it has its own frame, or null if it is a small value. */
-    public @Nullable ValuePlace appendedValuePlace(Appended block, int index, BlockEntry entry) {
+    public @Nullable ValueLocation appendedValuePlace(AppendResult block, int index, BlockEntry entry) {
         int offset = encoder.valueOffset(index);
         if (offset == 0) {
             return null;
         }
-        return new ValuePlace(
+        return new ValueLocation(
                 block.place().segment(), block.place().offset() + offset, entry.valueLength(), entry.saltLength());
     }
 
@@ -395,7 +395,7 @@ public final class Ledger implements AutoCloseable {
      *     the same as before
      */
     public @Nullable LedgerPoint refresh(@Nullable LedgerPoint known) throws IOException {
-        LedgerRecovery.Found found =
+        LedgerRecovery.RecoveryResult found =
                 LedgerRecovery.run(environment.fileSystem(), directory, directory, true, false, known, blocks -> 0);
         if (found.damage() != null) {
             throw found.damage();
@@ -418,12 +418,12 @@ public final class Ledger implements AutoCloseable {
      * @throws IllegalArgumentException if it is not
      */
     public LedgerBlock blockAtHeight(long height) throws IOException {
-        return lookup.atHeight(head, height, FrameReader::blockAt);
+        return lookup.atHeight(head, height, SegmentReader::blockAt);
     }
 
     /** Like {@link #blockAtHeight}, without the values that have their own frames. */
     public LedgerBlock bodyAtHeight(long height) throws IOException {
-        return lookup.atHeight(head, height, FrameReader::bodyAt);
+        return lookup.atHeight(head, height, SegmentReader::bodyAt);
     }
 
     /**
@@ -432,18 +432,18 @@ public final class Ledger implements AutoCloseable {
      * @throws IllegalArgumentException if it is not
      */
     public LedgerBlock blockOfSequence(long sequence) throws IOException {
-        return lookup.ofSequence(head, sequence, FrameReader::blockAt);
+        return lookup.ofSequence(head, sequence, SegmentReader::blockAt);
     }
 
     /** Like {@link #blockOfSequence}, without the values that have their own frames. {@link #value} reads those. */
     public LedgerBlock bodyOfSequence(long sequence) throws IOException {
-        return lookup.ofSequence(head, sequence, FrameReader::bodyAt);
+        return lookup.ofSequence(head, sequence, SegmentReader::bodyAt);
     }
 
     /** Reads the block at a location. */
     public LedgerBlock blockAt(BlockPlace place) throws IOException {
         try (Segment segment = pool.acquire(place.segment())) {
-            return new FrameReader(segment, FrameReader.SMALL_WINDOW).blockAt(place.offset());
+            return new SegmentReader(segment, SegmentReader.SMALL_WINDOW).blockAt(place.offset());
         }
     }
 
@@ -481,7 +481,7 @@ public final class Ledger implements AutoCloseable {
     }
 
     /** Reads a value that has its own frame. */
-    public StoredValue value(ValuePlace place) throws IOException {
+    public StoredValue value(ValueLocation place) throws IOException {
         try (Segment segment = pool.acquire(place.segment())) {
             return segment.readValue(place);
         }
@@ -493,8 +493,8 @@ public final class Ledger implements AutoCloseable {
     }
 
     /** Statistics about the files and their growth. */
-    public LedgerSurvey survey() {
-        return new LedgerSurvey(environment.fileSystem(), directory, pool, this::head);
+    public LedgerFileStats fileStats() {
+        return new LedgerFileStats(environment.fileSystem(), directory, pool, this::head);
     }
 
     /**

@@ -307,12 +307,12 @@ public final class LedgerBlock {
     }
 
     /** The location of an entry's value if it has its own frame, or null if it is a small value. */
-    public @Nullable ValuePlace valuePlace(int index) {
+    public @Nullable ValueLocation valuePlace(int index) {
         int leaf = leafOffsets[index];
         if (!isFramed(frame, leaf, head.inlineValueLimit())) {
             return null;
         }
-        return new ValuePlace(
+        return new ValueLocation(
                 segment,
                 head.offset() + valueOffsets[index],
                 BlockEntry.valueLength(frame, leaf),
@@ -498,8 +498,8 @@ public final class LedgerBlock {
     }
 
     /** The location of a value that is to be erased. */
-    ValuePlace erasablePlace(int index) throws CorruptionException {
-        ValuePlace place = valuePlace(index);
+    ValueLocation erasablePlace(int index) throws CorruptionException {
+        ValueLocation place = valuePlace(index);
         if (place == null || place.saltLength() == 0) {
             throw corrupt("entry " + index + " (sequence " + (header.firstSequence() + index)
                     + ") was erased by an entry of _erasures, but it has no salt");

@@ -45,10 +45,10 @@ public final class LedgerCopy {
     private final long diskReserve;
     private final LongConsumer progress;
     private final SortedMap<Long, File> files = new TreeMap<>();
-    private final AbsentValues values = new AbsentValues();
+    private final MissingValueCheck values = new MissingValueCheck();
 
     /** How a segment was handled. */
-    public enum How {
+    public enum CopyMode {
         /** It was already complete. */
         KEPT,
         /** It is the same file as the source's. */
@@ -63,7 +63,7 @@ public final class LedgerCopy {
      * @param name its path relative to the data directory
      * @param size its length in bytes
      */
-    public record File(String name, long size, How how) {}
+    public record File(String name, long size, CopyMode how) {}
 
     /**
      * The result of a copy.
@@ -150,11 +150,11 @@ public final class LedgerCopy {
                     0,
                     "has " + size + " bytes, but the segment in the source has " + expected);
         }
-        done(number, size, How.KEPT);
+        done(number, size, CopyMode.KEPT);
     }
 
-    private void done(long number, long size, How how) {
-        if (how != How.KEPT || !files.containsKey(number)) {
+    private void done(long number, long size, CopyMode how) {
+        if (how != CopyMode.KEPT || !files.containsKey(number)) {
             files.put(number, new File(Segment.displayName(number), size, how));
         }
     }
@@ -168,11 +168,11 @@ public final class LedgerCopy {
     private LedgerPoint copy(Segment segment, LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
         Path file = target.resolve(SegmentFormat.fileName(segment.number()));
         long endOffset = end == null ? segment.size() : end.place().offset();
-        Held held = held(file, segment.number(), start, end);
+        ValidPrefix held = held(file, segment.number(), start, end);
         checkSame(segment, held.point());
         if (held.whole()) {
             progress.accept(endOffset);
-            done(segment.number(), endOffset, How.KEPT);
+            done(segment.number(), endOffset, CopyMode.KEPT);
             return held.point();
         }
         Path temporary = target.resolve(SegmentFormat.fileName(segment.number()) + TEMPORARY);
@@ -188,7 +188,7 @@ public final class LedgerCopy {
         }
         LedgerPoint reached = check(temporary, segment.number(), start, end);
         fileSystem.rename(temporary, file);
-        done(segment.number(), endOffset, linked ? How.LINKED : How.COPIED);
+        done(segment.number(), endOffset, linked ? CopyMode.LINKED : CopyMode.COPIED);
         return reached;
     }
 
@@ -198,15 +198,15 @@ public final class LedgerCopy {
      * @param point the end of the valid part
      * @param whole whether the segment is complete
      */
-    private record Held(LedgerPoint point, boolean whole) {}
+    private record ValidPrefix(LedgerPoint point, boolean whole) {}
 
-    private Held held(Path file, long number, LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
+    private ValidPrefix held(Path file, long number, LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
         if (!fileSystem.exists(file)) {
-            return new Held(start, false);
+            return new ValidPrefix(start, false);
         }
         try (Segment segment = Segment.openFile(fileSystem, file, number)) {
-            AbsentValues seen = new AbsentValues();
-            SegmentWalk walk = new SegmentWalk(segment, ledgerId, start, endOffset(end), seen);
+            MissingValueCheck seen = new MissingValueCheck();
+            SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), seen);
             LedgerPoint good = start;
             try {
                 while (walk.next() != null && seen.none()) {
@@ -219,10 +219,10 @@ public final class LedgerCopy {
             if (whole) {
                 values.add(seen);
             }
-            return new Held(good, whole);
+            return new ValidPrefix(good, whole);
         } catch (CorruptionException e) {
             LOG.warn("{} is copied again: {}", file, e.getMessage());
-            return new Held(start, false);
+            return new ValidPrefix(start, false);
         }
     }
 
@@ -232,7 +232,7 @@ public final class LedgerCopy {
 
     private LedgerPoint check(Path file, long number, LedgerPoint start, @Nullable LedgerPoint end) throws IOException {
         try (Segment segment = Segment.openFile(fileSystem, file, number)) {
-            SegmentWalk walk = new SegmentWalk(segment, ledgerId, start, endOffset(end), values).toEnd();
+            SegmentScanner walk = new SegmentScanner(segment, ledgerId, start, endOffset(end), values).toEnd();
             if (end == null ? !walk.sealed() : !walk.point().equals(end)) {
                 throw new CorruptionException(
                         segment.name(),
@@ -247,9 +247,9 @@ public final class LedgerCopy {
 
     /** Whether a sealed segment has a value with a salt, which can be erased. */
     private static boolean holdsSaltedValues(Segment segment) throws IOException {
-        FrameReader reader = new FrameReader(segment, FrameReader.WINDOW);
+        SegmentReader reader = new SegmentReader(segment, SegmentReader.WINDOW);
         long offset = SegmentFormat.HEADER_LENGTH;
-        while (reader.kindAt(offset) == FrameReader.Kind.BLOCK) {
+        while (reader.kindAt(offset) == SegmentReader.Kind.BLOCK) {
             LedgerBlock block = reader.blockAt(offset);
             if (block.hasSaltedValues()) {
                 return true;
@@ -277,8 +277,9 @@ public final class LedgerCopy {
         }
     }
 
-    private void copyRange(Bytes from, String name, long start, long end, WritableFile out) throws IOException {
-        long copied = Bytes.copy(from, start, end, out, progress);
+    private void copyRange(RandomAccessBytes from, String name, long start, long end, WritableFile out)
+            throws IOException {
+        long copied = RandomAccessBytes.copy(from, start, end, out, progress);
         if (copied < end) {
             throw new CorruptionException(name, copied, 0, "the file ends here, expected " + end + " bytes");
         }
@@ -300,7 +301,7 @@ public final class LedgerCopy {
         if (point.place().offset() == SegmentFormat.HEADER_LENGTH) {
             return;
         }
-        LedgerBlock block = new FrameReader(segment, FrameReader.SMALL_WINDOW)
+        LedgerBlock block = new SegmentReader(segment, SegmentReader.SMALL_WINDOW)
                 .blockEndingAt(point.place().offset());
         if (block == null || !block.pointBehind().equals(point)) {
             throw diverged(point);

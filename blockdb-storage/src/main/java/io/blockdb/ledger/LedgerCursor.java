@@ -26,10 +26,10 @@ public final class LedgerCursor implements Closeable {
     private final @Nullable CorruptionException damage;
 
     private LedgerPoint point;
-    private final CurrentReader reader = new CurrentReader(this::open);
+    private final CurrentSegmentReader reader = new CurrentSegmentReader(this::open);
     private boolean fromDisk;
     private long valuesCheckedFrom = Long.MAX_VALUE;
-    private int window = FrameReader.WINDOW;
+    private int window = SegmentReader.WINDOW;
 
     LedgerCursor(
             SegmentPool pool,
@@ -55,7 +55,7 @@ public final class LedgerCursor implements Closeable {
 
     /** Makes the cursor use a small read window, which is faster for one or two blocks. */
     public LedgerCursor fewBlocks() {
-        window = FrameReader.SMALL_WINDOW;
+        window = SegmentReader.SMALL_WINDOW;
         return this;
     }
 
@@ -84,7 +84,7 @@ public final class LedgerCursor implements Closeable {
             return null;
         }
         for (; ; ) {
-            FrameReader frames = readerOf(point.place().segment());
+            SegmentReader frames = readerOf(point.place().segment());
             long offset = point.place().offset();
             switch (frames.kindAt(offset)) {
                 case BLOCK -> {
@@ -113,7 +113,7 @@ public final class LedgerCursor implements Closeable {
         }
     }
 
-    private void passSeal(FrameReader frames, long offset) throws IOException {
+    private void passSeal(SegmentReader frames, long offset) throws IOException {
         Segment sealed = frames.segment();
         checkSeal(sealed, frames.sealAt(offset), offset, point);
         checkEndsAt(sealed, offset + SegmentFormat.SEAL_LENGTH);
@@ -152,7 +152,7 @@ public final class LedgerCursor implements Closeable {
         return fromDisk ? pool.openUncached(number) : pool.acquire(number);
     }
 
-    private FrameReader readerOf(long number) throws IOException {
+    private SegmentReader readerOf(long number) throws IOException {
         return reader.at(number, window);
     }
 

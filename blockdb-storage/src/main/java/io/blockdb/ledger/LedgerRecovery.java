@@ -83,7 +83,7 @@ final class LedgerRecovery {
      *     if there is none
      * @param notes what recovery found and did, one sentence each
      */
-    record Found(
+    record RecoveryResult(
             @Nullable LedgerPoint end,
             long durableBlocks,
             long checkedFrom,
@@ -102,7 +102,7 @@ final class LedgerRecovery {
      * @param known a point of the ledger that another source knows to be synced, or null
      * @param signed the minimum length of the ledger, known from a signature
      */
-    static Found run(
+    static RecoveryResult run(
             FileSystem fileSystem,
             Path directory,
             Path quarantine,
@@ -139,7 +139,7 @@ final class LedgerRecovery {
         }
     }
 
-    private Found find(@Nullable LedgerPoint known) throws IOException {
+    private RecoveryResult find(@Nullable LedgerPoint known) throws IOException {
         listSegments();
         readRecord();
         if (known != null && !known.isGenesis()) {
@@ -161,11 +161,11 @@ final class LedgerRecovery {
             throw new CorruptionException(
                     "ledger/", 0, 0, "there is no segment, but " + durable + " blocks were known to be on disk");
         }
-        return unborn();
+        return uninitialized();
     }
 
-    private Found unborn() {
-        return new Found(null, 0, 0, false, 0, false, false, null, unfinished, notes);
+    private RecoveryResult uninitialized() {
+        return new RecoveryResult(null, 0, 0, false, 0, false, false, null, unfinished, notes);
     }
 
     private void listSegments() throws IOException {
@@ -213,7 +213,7 @@ final class LedgerRecovery {
      * Handles a last segment without a valid header: moves it to quarantine, unless there is evidence that it contained
      * blocks.
      */
-    private Found withoutLast(CorruptionException headless, long durable) throws IOException {
+    private RecoveryResult withoutLast(CorruptionException headless, long durable) throws IOException {
         Path path = directory.resolve(SegmentFormat.fileName(last));
         if (holdsFrames(path)) {
             throw headless;
@@ -232,18 +232,18 @@ final class LedgerRecovery {
             repair.remove(path, true);
         }
         last--;
-        return new Found(end, blocks, blocks, false, last, last > 0, false, null, unfinished, notes);
+        return new RecoveryResult(end, blocks, blocks, false, last, last > 0, false, null, unfinished, notes);
     }
 
     private boolean holdsFrames(Path path) throws IOException {
         try (ReadableFile file = fileSystem.openForReading(path)) {
-            return HeadSearch.framesOfAnySegment(file::read, SegmentFormat.HEADER_LENGTH)
+            return FrameHeadSearch.framesOfAnySegment(file::read, SegmentFormat.HEADER_LENGTH)
                             .next()
                     >= 0;
         }
     }
 
-    private Found scanLast(long durable) throws IOException {
+    private RecoveryResult scanLast(long durable) throws IOException {
         try (Segment segment = pool.acquire(last)) {
             LedgerPoint begin = beginOf(segment);
             LedgerPoint start = begin;
@@ -269,7 +269,7 @@ final class LedgerRecovery {
                 if (!readOnly) {
                     repair.remove(segment.path(), torn != null);
                 }
-                return unborn();
+                return uninitialized();
             }
             if (!readOnly) {
                 repair.settle(segment, scan);
@@ -278,7 +278,7 @@ final class LedgerRecovery {
                     && recorded != null
                     && recorded.blocks() == scan.end().blocks();
             long synced = readOnly ? scan.durableBlocks() : scan.end().blocks();
-            return new Found(
+            return new RecoveryResult(
                     scan.end(),
                     synced,
                     start.blocks(),
@@ -327,7 +327,7 @@ final class LedgerRecovery {
                 if (offset < SegmentFormat.HEADER_LENGTH) {
                     throw new CorruptionException(segment.name(), 0, 0, "the segment is truncated");
                 }
-                SegmentFormat.Seal seal = new FrameReader(segment, FrameReader.SMALL_WINDOW).sealAt(offset);
+                SegmentFormat.Seal seal = new SegmentReader(segment, SegmentReader.SMALL_WINDOW).sealAt(offset);
                 LedgerPoint end = pointBehindBlock(segment, offset);
                 LedgerCursor.checkSeal(segment, seal, offset, end);
                 return end;
@@ -352,7 +352,7 @@ final class LedgerRecovery {
     }
 
     private static LedgerPoint pointBehindBlock(Segment segment, long end) throws IOException {
-        LedgerBlock block = new FrameReader(segment, FrameReader.SMALL_WINDOW).blockEndingAt(end);
+        LedgerBlock block = new SegmentReader(segment, SegmentReader.SMALL_WINDOW).blockEndingAt(end);
         if (block == null) {
             throw new CorruptionException(
                     segment.name(), end, 0, "no valid block ends here, but one was known to be on disk");
@@ -399,14 +399,14 @@ final class LedgerRecovery {
     }
 
     /** In read-only mode, finds the part before the damage. */
-    private Found beforeDamage(CorruptionException damage) throws IOException {
+    private RecoveryResult beforeDamage(CorruptionException damage) throws IOException {
         notes.add("The ledger is damaged and can be read only up to the damage: " + damage.getMessage());
         for (long number = last; number >= 1; number--) {
             try (Segment segment = pool.acquire(number)) {
                 LedgerPoint end = new TailScan(segment, beginOf(segment), 0)
                         .readablePrefix()
                         .end();
-                return new Found(
+                return new RecoveryResult(
                         end.isGenesis() ? null : end,
                         end.blocks(),
                         end.blocks(),
@@ -423,6 +423,6 @@ final class LedgerRecovery {
                 }
             }
         }
-        return new Found(null, 0, 0, false, 0, false, false, damage, null, notes);
+        return new RecoveryResult(null, 0, 0, false, 0, false, false, damage, null, notes);
     }
 }

@@ -30,11 +30,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The tree's files are derived from the ledger. Missing parts are rebuilt after a crash, and wrong files when the
  * ledger is opened for writing. If a file cannot be written, only the tree is affected, never the ledger: proofs are
- * refused until {@link #mend} has rebuilt the missing parts.
+ * refused until {@link #repair} has rebuilt the missing parts.
  *
  * <p>The content of the files is never trusted. The root of the whole tree is computed from data in memory. Every path
  * is checked against its root, and every root of a smaller tree is checked for consistency with the whole tree. A
- * failed check means that a file is damaged. The {@link CorruptionException} says where, and {@link #mend} or the next
+ * failed check means that a file is damaged. The {@link CorruptionException} says where, and {@link #repair} or the next
  * open for writing rebuilds the tree.
  *
  * <p>With ten million blocks, a path takes some 11 µs and a consistency proof 33 µs. Walking over the header of a block that the files lack
@@ -71,7 +71,7 @@ public final class LedgerTree implements Closeable {
     /** The recorded end of the files. Written during opening, then under {@link #recordLock}. */
     private volatile LedgerPoint recorded = Ledger.GENESIS;
 
-    /** Replaced by {@link #mend}. */
+    /** Replaced by {@link #repair}. */
     private volatile TreeNodes nodes;
 
     private volatile @Nullable IOException failure;
@@ -134,10 +134,10 @@ public final class LedgerTree implements Closeable {
             List<String> notes) {
         Path directory = ledgerDirectory.resolveSibling(TreeFormat.DIRECTORY);
         LedgerTree tree = new LedgerTree(fileSystem, directory, readOnly, pool);
-        TreeOpening opening = new TreeOpening(fileSystem, directory, readOnly, pool, end, tree.nodes, () -> false);
+        TreeRecovery opening = new TreeRecovery(fileSystem, directory, readOnly, pool, end, tree.nodes, () -> false);
         try {
             tree.recorded = opening.checkedFrom(checkedFrom).run();
-            tree.followed(end, opening.room());
+            tree.followed(end, opening.capacity());
             notes.addAll(opening.notes());
             boolean missing = tree.recorded.isGenesis()
                     && !opening.created()
@@ -174,7 +174,7 @@ public final class LedgerTree implements Closeable {
             }
             try {
                 if (failure == null && head.blocks() <= room) {
-                    new TreeOpening(fileSystem, directory, true, pool, head, nodes, () -> false).follow(from, head);
+                    new TreeRecovery(fileSystem, directory, true, pool, head, nodes, () -> false).follow(from, head);
                     followed = head;
                 } else {
                     openAgain(head);
@@ -190,7 +190,7 @@ public final class LedgerTree implements Closeable {
     @GuardedBy("recordLock")
     private void openAgain(LedgerPoint head) throws IOException {
         TreeNodes fresh = new TreeNodes(fileSystem, directory);
-        TreeOpening opening = new TreeOpening(fileSystem, directory, true, pool, head, fresh, () -> false);
+        TreeRecovery opening = new TreeRecovery(fileSystem, directory, true, pool, head, fresh, () -> false);
         try {
             recorded = opening.run();
         } catch (IOException | RuntimeException e) {
@@ -204,7 +204,7 @@ public final class LedgerTree implements Closeable {
         replaced = nodes;
         nodes = fresh;
         failure = null;
-        followed(head, opening.room());
+        followed(head, opening.capacity());
     }
 
     private void checkUsable() throws IOException {
@@ -231,13 +231,13 @@ public final class LedgerTree implements Closeable {
         onTrouble.run();
     }
 
-    /** Sets an action that is called, from any thread, when the tree needs {@link #mend}. */
-    public void onTrouble(Runnable action) {
+    /** Sets an action that is called, from any thread, when the tree needs {@link #repair}. */
+    public void onRepairNeeded(Runnable action) {
         onTrouble = action;
     }
 
-    /** Whether {@link #mend} can help: the problem is in the tree's files, not in the ledger. */
-    public boolean needsMending() {
+    /** Whether {@link #repair} can help: the problem is in the tree's files, not in the ledger. */
+    public boolean needsRepair() {
         IOException failed = failure;
         boolean ledgerDamaged =
                 failed instanceof CorruptionException found && !found.file().startsWith(TreeFormat.DIRECTORY + "/");
@@ -257,7 +257,7 @@ public final class LedgerTree implements Closeable {
      * @throws CorruptionException if the ledger is damaged, so that mending cannot help
      * @throws IOException if the files still cannot be read or written
      */
-    public void mend(Supplier<@Nullable LedgerPoint> head, Lock appending, BooleanSupplier cancelled)
+    public void repair(Supplier<@Nullable LedgerPoint> head, Lock appending, BooleanSupplier cancelled)
             throws IOException {
         synchronized (this) {
             failure = failure == null ? new IOException("it is being rebuilt") : failure;
@@ -278,7 +278,7 @@ public final class LedgerTree implements Closeable {
                 }
             }
             LedgerPoint end = head.get();
-            TreeOpening opening = new TreeOpening(fileSystem, directory, false, pool, end, fresh, cancelled);
+            TreeRecovery opening = new TreeRecovery(fileSystem, directory, false, pool, end, fresh, cancelled);
             LedgerPoint recordedBefore = opening.run();
             LedgerPoint from = end == null ? Ledger.GENESIS : end;
             for (LedgerPoint to; (to = head.get()) != null && to.blocks() - from.blocks() > BLOCKS_UNDER_LOCK; ) {
@@ -515,22 +515,22 @@ public final class LedgerTree implements Closeable {
     /** Finds the damage in the files, schedules a rebuild, and returns an exception with the location. */
     private CorruptionException damaged(long size, long... leaves) throws IOException {
         nodes.forgetGroups();
-        TreeNodes.Misfit misfit = null;
+        TreeNodes.NodeMismatch mismatch = null;
         for (long leaf : leaves) {
-            for (long near = Math.max(0, leaf); misfit == null && near <= leaf + 1 && near < nodes.size(); near++) {
-                misfit = nodes.misfitAbove(near);
+            for (long near = Math.max(0, leaf); mismatch == null && near <= leaf + 1 && near < nodes.size(); near++) {
+                mismatch = nodes.mismatchAbove(near);
             }
         }
         int length = TreeFormat.GROUP * Hash.LENGTH;
-        CorruptionException found = misfit == null
+        CorruptionException found = mismatch == null
                 ? new CorruptionException(
                         TreeFormat.DIRECTORY + "/", 0, 0, "the hashes do not prove the root of " + size + " blocks")
                 : new CorruptionException(
-                        misfit.level().name(),
-                        misfit.number() * length,
+                        mismatch.level().name(),
+                        mismatch.number() * length,
                         length,
-                        "wrong hashes in the ledger tree: expected " + misfit.expected() + " above them, found "
-                                + misfit.found());
+                        "wrong hashes in the ledger tree: expected " + mismatch.expected() + " above them, found "
+                                + mismatch.found());
         damage = found;
         if (!readOnly) {
             discard();

@@ -164,7 +164,7 @@ final class Segment implements Closeable {
     }
 
     /** Reads a value that has its own frame, without reading anything else. */
-    StoredValue readValue(ValuePlace place) throws IOException {
+    StoredValue readValue(ValueLocation place) throws IOException {
         int lengthMax = ValueFrameFormat.lengthMax(place.valueLength(), place.saltLength());
         byte[] bytes = lengthMax <= BUFFER_LENGTH ? BUFFER.get() : new byte[lengthMax];
         int length = lengthMax;
@@ -228,7 +228,7 @@ final class Segment implements Closeable {
         if (readers.enter()) {
             return true;
         }
-        closeIfOver();
+        closeIfUnused();
         return false;
     }
 
@@ -254,17 +254,17 @@ final class Segment implements Closeable {
      */
     void retire() throws IOException {
         readers.shut();
-        closeIfOver();
+        closeIfUnused();
     }
 
     /** Releases the segment. */
     @Override
     public void close() throws IOException {
         readers.leave();
-        closeIfOver();
+        closeIfUnused();
     }
 
-    private void closeIfOver() throws IOException {
+    private void closeIfUnused() throws IOException {
         if (readers.isOver()) {
             closeFile();
         }

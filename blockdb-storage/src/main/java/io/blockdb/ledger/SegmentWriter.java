@@ -85,7 +85,7 @@ final class SegmentWriter implements Closeable {
      * Creates a segment that follows {@code point}; syncs its header and its name before it returns.
      *
      * @throws DiskFullException if the disk is full; no file is left, and the call can be repeated
-     * @throws NotBegunException if it cannot be created for another reason; no file is left, and the call can be
+     * @throws SegmentCreationException if it cannot be created for another reason; no file is left, and the call can be
      *     repeated
      * @throws IOException if it cannot be created and a partial file cannot be deleted, or another file has this name
      */
@@ -117,7 +117,7 @@ final class SegmentWriter implements Closeable {
                 e.addSuppressed(suppressed);
                 throw e;
             }
-            throw notBegun(fileSystem, path, e);
+            throw creationFailed(fileSystem, path, e);
         } catch (RuntimeException | Error e) {
             file.close();
             throw e;
@@ -130,15 +130,15 @@ final class SegmentWriter implements Closeable {
         } catch (FileAlreadyExistsException e) {
             throw e;
         } catch (IOException e) {
-            throw notBegun(fileSystem, path, e);
+            throw creationFailed(fileSystem, path, e);
         }
     }
 
-    private static IOException notBegun(FileSystem fileSystem, Path path, IOException cause) {
+    private static IOException creationFailed(FileSystem fileSystem, Path path, IOException cause) {
         Path directory = Objects.requireNonNull(path.getParent());
-        return DiskRoom.wasFull(fileSystem, directory, SegmentFormat.HEADER_LENGTH, cause)
+        return DiskSpaceGuard.wasFull(fileSystem, directory, SegmentFormat.HEADER_LENGTH, cause)
                 ? new DiskFullException(path.toString(), SegmentFormat.HEADER_LENGTH, cause)
-                : new NotBegunException(cause);
+                : new SegmentCreationException(cause);
     }
 
     /** Continues a segment after its last frame. The rest of the file is zeros, or data that must be removed. */
@@ -210,7 +210,7 @@ final class SegmentWriter implements Closeable {
         try {
             file.write(end, bytes, 0, length);
         } catch (IOException e) {
-            if (!DiskRoom.wasFull(fileSystem, directory, length, e)) {
+            if (!DiskSpaceGuard.wasFull(fileSystem, directory, length, e)) {
                 throw e;
             }
             file.truncate(end);

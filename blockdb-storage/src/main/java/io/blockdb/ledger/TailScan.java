@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>The ledger consists of consecutive valid frames, up to a seal, the end of the file, or zeros up to its end. A
  *       frame is valid if the checksums of its head, its body and each of its value frames are correct.
- *   <li>After the first invalid frame, the rest of the segment is searched for frame heads ({@link HeadSearch}).
+ *   <li>After the first invalid frame, the rest of the segment is searched for frame heads ({@link FrameHeadSearch}).
  *   <li>Evidence that a block was synced is what the caller knows (from the record of a clean close, the manifest and
  *       signatures), and durable_blocks of every valid head: of the invalid frame, and of all frames before and after
  *       it, even if the rest of the frame is damaged.
@@ -51,7 +51,7 @@ final class TailScan {
     /** The distance from the end of the file at which {@link #lateStart} looks first. */
     private static final long FIRST_LOOK = 512 << 10;
 
-    private final FrameReader reader;
+    private final SegmentReader reader;
     private LedgerPoint point;
     private long durableBlocks;
     private long sealOffset = -1;
@@ -70,7 +70,7 @@ final class TailScan {
      * @param durableBlocks number of blocks that other sources know to be synced
      */
     TailScan(Segment segment, LedgerPoint start, long durableBlocks) {
-        this.reader = new FrameReader(segment, FrameReader.WINDOW);
+        this.reader = new SegmentReader(segment, SegmentReader.WINDOW);
         this.point = start;
         this.durableBlocks = durableBlocks;
     }
@@ -82,12 +82,12 @@ final class TailScan {
      * @return {@code start} if there is no such point after it, or if a frame on the way is invalid
      */
     static LedgerPoint lateStart(Segment segment, LedgerPoint start) throws IOException {
-        FrameReader reader = new FrameReader(segment, FrameReader.SMALL_WINDOW);
+        SegmentReader reader = new SegmentReader(segment, SegmentReader.SMALL_WINDOW);
         long size = segment.size() & -Long.BYTES;
         long durable = 0;
         try {
             for (long back = FIRST_LOOK; size - back > start.place().offset(); back *= 2) {
-                long at = HeadSearch.frames(segment::read, segment.header().nonce(), size - back)
+                long at = FrameHeadSearch.frames(segment::read, segment.header().nonce(), size - back)
                         .next();
                 if (at >= 0) {
                     FrameFormat.Head head = reader.headAt(at);
@@ -201,7 +201,8 @@ final class TailScan {
 
     private void searchFrom(long badOffset) throws IOException {
         Segment segment = reader.segment();
-        HeadSearch heads = HeadSearch.frames(segment::read, segment.header().nonce(), badOffset);
+        FrameHeadSearch heads =
+                FrameHeadSearch.frames(segment::read, segment.header().nonce(), badOffset);
         for (long at; (at = heads.next()) >= 0; ) {
             durableBlocks = Math.max(durableBlocks, reader.headAt(at).durableBlocks());
         }

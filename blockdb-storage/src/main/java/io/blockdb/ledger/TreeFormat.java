@@ -7,9 +7,9 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.io.Replacement;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +84,7 @@ final class TreeFormat {
         out.bytes(state.ledgerId().toBytes()).bytes(state.root().toBytes());
         state.point().encode(out);
         out.setI32(8, SegmentFormat.crc(out.array(), 12, LENGTH - 12));
-        Replacement.write(fileSystem, directory, STATE, TEMPORARY, out.array(), LENGTH);
+        AtomicFileWriter.write(fileSystem, directory, STATE, TEMPORARY, out.array(), LENGTH);
     }
 
     /** Deletes the record, so that the next open for writing rebuilds the tree. */

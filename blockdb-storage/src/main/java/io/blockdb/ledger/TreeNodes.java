@@ -287,13 +287,13 @@ final class TreeNodes implements Closeable {
      * @param level the file that contains it
      * @param number its number in the file
      */
-    record Misfit(TreeLevel level, long number, Hash expected, Hash found) {}
+    record NodeMismatch(TreeLevel level, long number, Hash expected, Hash found) {}
 
     /**
      * The highest group above a leaf whose hash differs from the one stored in the level above; null if there is none.
      */
     @Nullable
-    Misfit misfitAbove(long leaf) throws IOException {
+    NodeMismatch mismatchAbove(long leaf) throws IOException {
         byte[] hashes = new byte[GROUP * LENGTH];
         for (int i = levels.size() - 2; i >= 0; i--) {
             long number = leaf >> (i + 1) * STEP;
@@ -304,7 +304,7 @@ final class TreeNodes implements Closeable {
                 levels.get(i).read(number << STEP, GROUP, hashes);
                 Hash found = MerkleTree.root(hashes, GROUP);
                 if (!found.equals(expected)) {
-                    return new Misfit(levels.get(i), number, expected, found);
+                    return new NodeMismatch(levels.get(i), number, expected, found);
                 }
             }
         }

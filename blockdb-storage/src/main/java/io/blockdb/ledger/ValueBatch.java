@@ -19,7 +19,7 @@ public final class ValueBatch {
     private static final int LENGTH_MAX = 4 << 10;
 
     private final SegmentPool pool;
-    private final ValuePlace[] places = new ValuePlace[VALUES_MAX];
+    private final ValueLocation[] places = new ValueLocation[VALUES_MAX];
     private final @Nullable MappedFile[] maps = new MappedFile[VALUES_MAX];
     private final String[] files = new String[VALUES_MAX];
     private final long[] offsets = new long[VALUES_MAX];
@@ -40,7 +40,7 @@ public final class ValueBatch {
     }
 
     /** Whether a batch can read a value. A value with a salt is left out, so that no copy outlasts its erasure. */
-    public static boolean accepts(ValuePlace place) {
+    public static boolean accepts(ValueLocation place) {
         return place.saltLength() == 0 && place.valueLength() <= LENGTH_MAX;
     }
 
@@ -49,12 +49,12 @@ public final class ValueBatch {
      *
      * @param wanted places that the batch {@link #accepts}, in the order in which they will be taken
      */
-    public void read(ValuePlace[] wanted, int number) throws IOException {
+    public void read(ValueLocation[] wanted, int number) throws IOException {
         next = 0;
         count = 0;
         try {
             for (int i = 0; i < number; i++) {
-                ValuePlace place = wanted[i];
+                ValueLocation place = wanted[i];
                 int length = ValueFrameFormat.lengthMax(place.valueLength(), 0);
                 if (frames[i] == null || frames[i].length < length) {
                     frames[i] = new byte[length];
@@ -93,7 +93,7 @@ public final class ValueBatch {
     }
 
     /** Whether a value was wanted at the last {@link #read}, after those that were taken since. */
-    public boolean reaches(ValuePlace place) {
+    public boolean reaches(ValueLocation place) {
         while (next < count && (offsets[next] != place.offset() || places[next].segment() != place.segment())) {
             next++;
         }
@@ -103,7 +103,7 @@ public final class ValueBatch {
     /** Checks and returns the value that the batch {@link #reaches}; null if it was left out. */
     public byte @Nullable [] take() throws CorruptionException {
         int i = next++;
-        ValuePlace place = places[i];
+        ValueLocation place = places[i];
         return maps[i] == null
                 ? null
                 : ValueFrameFormat.parse(

@@ -34,7 +34,7 @@ final class ValueEraser implements Closeable {
 
     /** Makes the writes to a segment durable. */
     @FunctionalInterface
-    interface Syncing {
+    interface SegmentSyncer {
         void sync(WritableFile file) throws IOException;
     }
 
@@ -48,7 +48,7 @@ final class ValueEraser implements Closeable {
      *
      * @param entries number of entries in the ledger
      */
-    Map<Long, CorruptionException> erase(SortedSet<Long> sequences, long entries, Blocks blocks, Syncing syncing)
+    Map<Long, CorruptionException> erase(SortedSet<Long> sequences, long entries, Blocks blocks, SegmentSyncer syncer)
             throws IOException {
         Map<Long, CorruptionException> notFound = new HashMap<>();
         LedgerBlock block = null;
@@ -66,33 +66,33 @@ final class ValueEraser implements Closeable {
                     block = blocks.of(sequence);
                 }
                 int index = (int) (sequence - block.header().firstSequence());
-                ValuePlace place = block.erasablePlace(index);
+                ValueLocation place = block.erasablePlace(index);
                 byte[] erased = block.erasedFrame(index);
-                segment(place.segment(), syncing).write(place.offset(), erased, 0, erased.length);
+                segment(place.segment(), syncer).write(place.offset(), erased, 0, erased.length);
             } catch (CorruptionException e) {
                 notFound.put(sequence, e);
             }
         }
-        finish(syncing);
+        finish(syncer);
         return notFound;
     }
 
-    private WritableFile segment(long number, Syncing syncing) throws IOException {
+    private WritableFile segment(long number, SegmentSyncer syncer) throws IOException {
         WritableFile current = file;
         if (current != null && segment == number) {
             return current;
         }
-        finish(syncing);
+        finish(syncer);
         current = fileSystem.openForWriting(directory.resolve(SegmentFormat.fileName(number)));
         file = current;
         segment = number;
         return current;
     }
 
-    private void finish(Syncing syncing) throws IOException {
+    private void finish(SegmentSyncer syncer) throws IOException {
         WritableFile written = file;
         if (written != null) {
-            syncing.sync(written);
+            syncer.sync(written);
             close();
         }
     }

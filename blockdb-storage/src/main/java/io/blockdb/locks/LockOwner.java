@@ -2,16 +2,16 @@ package io.blockdb.locks;
 
 import org.jspecify.annotations.Nullable;
 
-/** A transaction, as seen by {@link Locks}, which makes it and guards its state. */
+/** A transaction, as seen by {@link LockTable}, which makes it and guards its state. */
 public final class LockOwner {
     private final String name;
     private final long age;
     /** Whether this is a write without a transaction: it passes once it has all its locks, and never fails. */
     final boolean passing;
 
-    /** The newest request; the others follow by {@link Request#older}. */
+    /** The newest request; the others follow by {@link LockRequest#older}. */
     @Nullable
-    Request newest;
+    LockRequest newest;
 
     /** How many requests there are, granted ones and others. */
     int requests;

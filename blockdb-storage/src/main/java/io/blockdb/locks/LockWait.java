@@ -17,7 +17,7 @@ public final class LockWait {
     private final Predicate<LockWait> withdrawal;
     private final CompletableFuture<Void> future = new CompletableFuture<>();
 
-    /** The circle that this request was part of, if it was chosen to end it. Guarded by {@link Locks}. */
+    /** The circle that this request was part of, if it was chosen to end it. Guarded by {@link LockTable}. */
     private @Nullable List<DeadlockException.Member> cycle;
 
     private boolean withdrawn;
@@ -34,7 +34,7 @@ public final class LockWait {
 
     /**
      * Completed when the lock is granted. It fails with a {@link DeadlockException} if this transaction has to give way,
-     * and with a {@link CancellationException} after {@link #cancel} and {@link Locks#releaseAll}. Completing or
+     * and with a {@link CancellationException} after {@link #cancel} and {@link LockTable#releaseAll}. Completing or
      * cancelling the future itself does not withdraw the request.
      */
     public CompletableFuture<Void> future() {

@@ -3,16 +3,16 @@ package io.blockdb.manifest;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.io.Replacement;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The file that lists the live SSTables: {@code MANIFEST} in the index directory, which contains one complete
- * {@link Version}. Each edit replaces it atomically, so a crash leaves the old version or the new one.
+ * {@link IndexVersion}. Each edit replaces it atomically, so a crash leaves the old version or the new one.
  *
  * <p>Threading: {@link #write} by one thread at a time; {@link #read} at any time.
  */
@@ -32,7 +32,7 @@ public final class Manifest {
      * @throws CorruptionException if it is damaged or truncated
      * @throws UnsupportedFormatException if its version is not supported, or it is not a manifest
      */
-    public static @Nullable Version read(FileSystem fileSystem, Path indexDirectory) throws IOException {
+    public static @Nullable IndexVersion read(FileSystem fileSystem, Path indexDirectory) throws IOException {
         Path path = indexDirectory.resolve(FILE_NAME);
         if (!fileSystem.exists(path)) {
             return null;
@@ -43,7 +43,7 @@ public final class Manifest {
     }
 
     /** Like {@link #read}, but bypasses the system's cache if possible. */
-    public static @Nullable Version readUncached(FileSystem fileSystem, Path indexDirectory) throws IOException {
+    public static @Nullable IndexVersion readUncached(FileSystem fileSystem, Path indexDirectory) throws IOException {
         Path path = indexDirectory.resolve(FILE_NAME);
         if (!fileSystem.exists(path)) {
             return null;
@@ -53,7 +53,7 @@ public final class Manifest {
         }
     }
 
-    private static Version read(ReadableFile file) throws IOException {
+    private static IndexVersion read(ReadableFile file) throws IOException {
         long size = file.size();
         if (size > ManifestFormat.MAX_LENGTH) {
             throw new CorruptionException(
@@ -75,15 +75,15 @@ public final class Manifest {
      * Replaces the manifest. When this returns, the new one is durable. If it throws, either of the two may be found
      * later, and files that only one of them names must not be deleted.
      *
-     * <p>Before the call, the named SSTables, their directory entries, and the ledger up to {@link Version#reached}
+     * <p>Before the call, the named SSTables, their directory entries, and the ledger up to {@link IndexVersion#reached}
      * must be synced. After it, files that are no longer named can be deleted.
      */
-    public static void write(FileSystem fileSystem, Path indexDirectory, Version version) throws IOException {
+    public static void write(FileSystem fileSystem, Path indexDirectory, IndexVersion version) throws IOException {
         ByteWriter bytes = ManifestFormat.encode(version);
         if (bytes.size() > ManifestFormat.MAX_LENGTH) {
             throw new IOException(ManifestFormat.DISPLAY_NAME + ": would have " + bytes.size()
                     + " bytes, but the limit is " + ManifestFormat.MAX_LENGTH);
         }
-        Replacement.write(fileSystem, indexDirectory, FILE_NAME, TEMPORARY_NAME, bytes.array(), bytes.size());
+        AtomicFileWriter.write(fileSystem, indexDirectory, FILE_NAME, TEMPORARY_NAME, bytes.array(), bytes.size());
     }
 }

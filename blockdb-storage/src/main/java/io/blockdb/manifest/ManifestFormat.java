@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of {@code index/MANIFEST}: one {@link Version}. Like the SSTables, it is derived from the ledger: if it is
+ * The bytes of {@code index/MANIFEST}: one {@link IndexVersion}. Like the SSTables, it is derived from the ledger: if it is
  * missing or damaged, the index is rebuilt.
  *
  * <p>All integers are big-endian. The first 24 bytes have this form in all versions, so that an older reader can
@@ -25,7 +25,7 @@ import java.util.zip.CRC32C;
  *   +--------+--------+-------+-----------------+--------+
  * </pre>
  *
- * The file number is the number of the {@link Version}, which increases with each edit. The rest follows from byte 24
+ * The file number is the number of the {@link IndexVersion}, which increases with each edit. The rest follows from byte 24
  * without gaps:
  *
  * <pre>
@@ -74,7 +74,7 @@ final class ManifestFormat {
     private ManifestFormat() {}
 
     /** Encodes the whole file. */
-    static ByteWriter encode(Version version) {
+    static ByteWriter encode(IndexVersion version) {
         ByteWriter out = new ByteWriter(4096);
         out.i64(MAGIC).i32(VERSION).i64(version.number());
         out.i32(headerChecksum(VERSION, version.number()));
@@ -104,7 +104,7 @@ final class ManifestFormat {
      * @throws UnsupportedFormatException if it has an unsupported version, or is not a manifest
      * @throws CorruptionException if it is damaged or truncated
      */
-    static Version decode(byte[] bytes) throws IOException {
+    static IndexVersion decode(byte[] bytes) throws IOException {
         long number = decodeHeader(bytes);
         int end = bytes.length - CRC_LENGTH;
         if (end < HEADER_LENGTH) {
@@ -178,7 +178,7 @@ final class ManifestFormat {
         return new UnsupportedFormatException(DISPLAY_NAME + ": is not a manifest of BlockDB");
     }
 
-    private static Version decodeBody(long number, ByteReader in, int fileLength) throws CorruptionException {
+    private static IndexVersion decodeBody(long number, ByteReader in, int fileLength) throws CorruptionException {
         long nextFileNumber = in.i64();
         long erasuresDoneThrough = in.i64();
         boolean known = decodeFlag(in);
@@ -191,7 +191,7 @@ final class ManifestFormat {
                 files.add(decodeFile(in));
             }
             in.expectEnd("the list of SSTables");
-            return new Version(number, files, ledgerId, reached, nextFileNumber, erasuresDoneThrough);
+            return new IndexVersion(number, files, ledgerId, reached, nextFileNumber, erasuresDoneThrough);
         } catch (IllegalArgumentException e) {
             // The checksum is correct, so the file was written like this, but its content is invalid.
             throw new CorruptionException(

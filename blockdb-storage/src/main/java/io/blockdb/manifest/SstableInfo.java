@@ -8,7 +8,7 @@ import java.util.HexFormat;
  * bytes. Two instances are equal if all fields are equal, including the bytes of the keys.
  *
  * @param fileNumber the file's number, at least 1
- * @param level its level, 0 to {@link Version#LEVELS} - 1
+ * @param level its level, 0 to {@link IndexVersion#LEVELS} - 1
  * @param fileSize length of the file in bytes
  * @param entries number of entries, at least 1
  * @param smallestKey index key of the first entry; not copied; must not be modified
@@ -33,7 +33,7 @@ public record SstableInfo(
      */
     public SstableInfo {
         require(fileNumber >= 1, fileNumber, "its number is not at least 1");
-        require(level >= 0 && level < Version.LEVELS, fileNumber, "there is no level " + level);
+        require(level >= 0 && level < IndexVersion.LEVELS, fileNumber, "there is no level " + level);
         require(fileSize > 0 && entries > 0, fileNumber, "it has " + fileSize + " bytes and " + entries + " entries");
         require(
                 Arrays.compareUnsigned(smallestKey, largestKey) <= 0,

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The entries of one table, sorted by ascending key and descending sequence. Entries are never removed or changed. A
- * {@link KeyTable} finds the newest entry of a key, and a {@link SkipList} the place of any key.
+ * {@link KeyHashTable} finds the newest entry of a key, and a {@link SkipList} the place of any key.
  *
  * <p>A node is a sequence of words in the arena. Its name is the name of its word 0:
  *
@@ -40,7 +40,7 @@ final class EntryList {
 
     private final Arena arena;
     private final SkipList levels;
-    private final KeyTable newest;
+    private final KeyHashTable newest;
     /** The node before all entries. It has a link and no content. */
     private final int head;
 
@@ -62,7 +62,7 @@ final class EntryList {
     EntryList(Arena arena) {
         this.arena = arena;
         this.levels = new SkipList(this, arena);
-        this.newest = new KeyTable(this, arena);
+        this.newest = new KeyHashTable(this, arena);
         this.head = arena.takeWords(LINK + 1);
     }
 
@@ -117,16 +117,16 @@ final class EntryList {
         tail.setRelease(NONE);
     }
 
-    /** As {@link KeyTable#hash}, for the key of a node. */
+    /** As {@link KeyHashTable#hash}, for the key of a node. */
     private int hash(int node) {
         long[] slab = arena.slabOf(node);
         int at = Arena.indexOf(node);
         int length = (char) slab[at + VALUE];
-        long hash = KeyTable.mix(length, slab[at]);
+        long hash = KeyHashTable.mix(length, slab[at]);
         for (int i = 1; i < KeyWords.count(length); i++) {
-            hash = KeyTable.mix(hash, slab[at + KEY_REST - 1 + i]);
+            hash = KeyHashTable.mix(hash, slab[at + KEY_REST - 1 + i]);
         }
-        return KeyTable.finish(hash);
+        return KeyHashTable.finish(hash);
     }
 
     /** Brings what {@link #insert} needs for some keys into the processor's cache. Only the writer may call this. */
@@ -147,7 +147,7 @@ final class EntryList {
 
     private static int[] hashes(byte[][] keys) {
         int[] hashes = new int[keys.length];
-        Arrays.setAll(hashes, i -> KeyTable.hash(keys[i], 0, keys[i].length));
+        Arrays.setAll(hashes, i -> KeyHashTable.hash(keys[i], 0, keys[i].length));
         return hashes;
     }
 
@@ -155,7 +155,7 @@ final class EntryList {
     private int newest(byte[] key) {
         int unhashed = tail.getAcquire();
         if (unhashed == NONE || compare(unhashed, key, 0, key.length, -1) > 0) {
-            return newest.newest(KeyTable.hash(key, 0, key.length), key, 0, key.length);
+            return newest.newest(KeyHashTable.hash(key, 0, key.length), key, 0, key.length);
         }
         if (isBefore(last(), key, 0, key.length, Long.MAX_VALUE)) {
             return NONE;

@@ -87,7 +87,7 @@ public final class Memtable {
      * @param entries in the order of their sequences, which are above all others
      * @param next the number of the entry that is inserted next
      */
-    public void prefetch(List<? extends Keyed> entries, int next) {
+    public void prefetch(List<? extends KeyedEntry> entries, int next) {
         int end = Math.min(entries.size(), next + PREFETCH_MAX);
         if (next % PREFETCH_MAX != 0 || end - next < PREFETCH_MIN) {
             return;
@@ -97,7 +97,7 @@ public final class Memtable {
         if (list != null) {
             byte[][] keys = new byte[end - next][];
             int count = 0;
-            for (Keyed entry : entries.subList(next, end)) {
+            for (KeyedEntry entry : entries.subList(next, end)) {
                 if (entry.table().equals(table)) {
                     keys[count++] = entry.key();
                 }

@@ -73,16 +73,16 @@ final class SkipList {
     /** The last node of level 0. */
     private int last;
 
-    private @Nullable Found found;
+    private @Nullable PrefetchResult found;
 
     /** What {@link #prefetch} has found: for each key its node, and the link that this node had. */
-    private static final class Found {
+    private static final class PrefetchResult {
         final byte[][] keys;
         final int[] numbers;
         final long[] links;
         int next;
 
-        Found(byte[][] keys, int[] numbers, long[] links) {
+        PrefetchResult(byte[][] keys, int[] numbers, long[] links) {
             this.keys = keys;
             this.numbers = numbers;
             this.links = links;
@@ -217,7 +217,7 @@ final class SkipList {
         for (int previous : below) {
             seen += previous == EntryList.NONE ? 0 : list.next(previous);
         }
-        found = new Found(keys, numbers, links);
+        found = new PrefetchResult(keys, numbers, links);
         return seen;
     }
 
@@ -240,7 +240,7 @@ final class SkipList {
 
     /** The node that {@link #prefetch} has found for a key, or 0. It is no longer right if it was split since. */
     private int prefetchedNode(byte[] key, int length) {
-        Found ahead = found;
+        PrefetchResult ahead = found;
         if (ahead == null || ahead.keys[ahead.next] != key || key.length != length) {
             found = null;
             return 0;

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param revision its key and value
  * @param ledger the id of its ledger in hex
- * @param place its block; null unless the {@link Detail} includes it
- * @param author who wrote it; null unless the {@link Detail} includes it
+ * @param place its block; null unless the {@link EntryDetail} includes it
+ * @param author who wrote it; null unless the {@link EntryDetail} includes it
  */
 public record Entry(
         Revision revision,
         String ledger,
-        @Nullable Place place,
+        @Nullable BlockRef place,
         @Nullable Author author) {
     /**
      * Who wrote an entry.
@@ -35,7 +35,7 @@ public record Entry(
     }
 
     /** The place of a stored entry that was read with it. */
-    public Place requirePlace() {
+    public BlockRef requirePlace() {
         return Objects.requireNonNull(place, "the entry was read without its block");
     }
 }

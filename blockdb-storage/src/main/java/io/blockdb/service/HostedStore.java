@@ -47,10 +47,10 @@ public interface HostedStore extends Store {
 
     /** How a transaction with an id has ended. Null if no ledger says so. Writes nothing. */
     @Nullable
-    Ended outcome(String transaction) throws IOException;
+    EndedTransaction outcome(String transaction) throws IOException;
 
     /** Aborts a transaction with an id unless it was committed, and returns how it has ended. */
-    Ended abort(String transaction, String reason) throws IOException;
+    EndedTransaction abort(String transaction, String reason) throws IOException;
 
     /**
      * The entry that has ended a transaction.
@@ -59,5 +59,5 @@ public interface HostedStore extends Store {
      * @param ledger the id of its ledger in hex
      * @param place its block
      */
-    record Ended(TransactionOutcome outcome, String ledger, Place place) {}
+    record EndedTransaction(TransactionOutcome outcome, String ledger, BlockRef place) {}
 }

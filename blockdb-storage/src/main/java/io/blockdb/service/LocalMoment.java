@@ -19,13 +19,15 @@ import org.jspecify.annotations.Nullable;
 /** A snapshot of one ledger in this process. */
 record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Moment {
     /** A revision of a database with as much as was asked for. */
-    static Entry entry(Replica replica, BlockDb db, Revision revision, Detail detail) throws IOException {
+    static Entry entry(Replica replica, BlockDb db, Revision revision, EntryDetail detail) throws IOException {
         long sequence = revision.sequence();
         return new Entry(
                 revision,
                 LocalStore.ledgerOf(db),
-                sequence >= 0 && detail.has(Detail.PLACE) ? Place.of(db.blockOf(sequence)) : null,
-                sequence >= 0 && detail.has(Detail.AUTHOR) ? Entry.Author.of(db.authorOf(sequence), replica) : null);
+                sequence >= 0 && detail.has(EntryDetail.PLACE) ? BlockRef.of(db.blockOf(sequence)) : null,
+                sequence >= 0 && detail.has(EntryDetail.AUTHOR)
+                        ? Entry.Author.of(db.authorOf(sequence), replica)
+                        : null);
     }
 
     @Override
@@ -39,15 +41,15 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
     }
 
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         Revision revision = snapshot.find(table, key);
         return revision == null ? null : entry(replica, db, revision, detail);
     }
 
     @Override
-    public Entries scan(Scan scan) throws IOException {
+    public ScanCursor scan(StoreScan scan) throws IOException {
         Cursor cursor = (scan.expired() ? snapshot.withExpired() : snapshot).cursor(scan.table(), scan.range());
-        return new Entries() {
+        return new ScanCursor() {
             private boolean begun;
 
             @Override
@@ -85,16 +87,16 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
     }
 
     @Override
-    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
         Hits found = snapshot.search(query, goingOn);
-        List<Matches.Hit> hits = found.hits().stream()
-                .map(hit -> new Matches.Hit(
+        List<SearchResultPage.Hit> hits = found.hits().stream()
+                .map(hit -> new SearchResultPage.Hit(
                         hit.key(),
                         hit.sequence(),
                         hit.position(),
                         () -> entry(replica, db, snapshot.read(query.table(), hit), detail)))
                 .toList();
-        return new Matches(hits, found.next(), found);
+        return new SearchResultPage(hits, found.next(), found);
     }
 
     @Override
@@ -102,7 +104,7 @@ record LocalMoment(Replica replica, BlockDb db, Snapshot snapshot) implements Mo
         HistoryPage page = snapshot.history(table, key, from, countMax, bytesMax);
         List<Entry> revisions = new ArrayList<>();
         for (Revision revision : page.revisions()) {
-            revisions.add(entry(replica, db, revision, Detail.AUTHOR));
+            revisions.add(entry(replica, db, revision, EntryDetail.AUTHOR));
         }
         return new History(revisions, page.next());
     }

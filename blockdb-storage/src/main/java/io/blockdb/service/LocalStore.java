@@ -44,12 +44,12 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) {
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
         return Task.start(() -> {
             BlockDb db = replica.database();
             replica.checkRoom();
             return explained(replica, db, Task.start(() -> db.writeAsync(batch, answers)))
-                    .thenApply(commit -> new Written(commit, ledgerOf(db), null));
+                    .thenApply(commit -> new WriteResult(commit, ledgerOf(db), null));
         });
     }
 
@@ -61,13 +61,13 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Moment> read(At at) {
+    public CompletableFuture<Moment> read(ReadPoint at) {
         return Task.start(() -> replica.awaitCurrent(at.consistency(), at.maxLagMillis()))
                 .thenCompose(current -> Task.now(() -> moment(at)));
     }
 
     /** A moment of what the ledger has now. It does not wait for the cluster. */
-    public Moment moment(At at) throws IOException {
+    public Moment moment(ReadPoint at) throws IOException {
         BlockDb db = replica.database();
         Cut cut = at.cut();
         Long micros = at.micros();
@@ -171,14 +171,16 @@ public final class LocalStore implements HostedStore {
     }
 
     @Override
-    public @Nullable Ended outcome(String transaction) throws IOException {
+    public @Nullable EndedTransaction outcome(String transaction) throws IOException {
         BlockDb db = replica.database();
         TransactionOutcome outcome = db.transactions().outcome(transaction);
-        return outcome == null ? null : new Ended(outcome, ledgerOf(db), Place.of(db.blockOf(outcome.sequence())));
+        return outcome == null
+                ? null
+                : new EndedTransaction(outcome, ledgerOf(db), BlockRef.of(db.blockOf(outcome.sequence())));
     }
 
     @Override
-    public Ended abort(String transaction, String reason) throws IOException {
+    public EndedTransaction abort(String transaction, String reason) throws IOException {
         if (outcome(transaction) == null) {
             TransactionOutcome unused = replica.database().transactions().abort(transaction, reason);
         }

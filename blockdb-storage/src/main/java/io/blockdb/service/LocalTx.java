@@ -17,15 +17,15 @@ import org.jspecify.annotations.Nullable;
 /** A transaction on one ledger in this process. */
 record LocalTx(Replica replica, BlockDb db, Transaction transaction) implements Tx {
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         Revision revision = transaction.find(table, key);
         return revision == null ? null : LocalMoment.entry(replica, db, revision, detail);
     }
 
     @Override
-    public Entries scan(TableName table, KeyRange range, Detail detail) throws IOException {
+    public ScanCursor scan(TableName table, KeyRange range, EntryDetail detail) throws IOException {
         TransactionScan scan = transaction.scan(table, range);
-        return new Entries() {
+        return new ScanCursor() {
             @Override
             public boolean next() throws IOException {
                 return scan.next();
@@ -82,11 +82,11 @@ record LocalTx(Replica replica, BlockDb db, Transaction transaction) implements 
     }
 
     @Override
-    public CompletableFuture<@Nullable Written> commit(List<Condition.Unchanged> rights, Executor answers)
+    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)
             throws IOException {
         replica.checkRoom();
         return LocalStore.explained(replica, db, transaction.expect(rights).commitAsync(answers))
-                .thenApply(commit -> commit == null ? null : new Written(commit, LocalStore.ledgerOf(db), null));
+                .thenApply(commit -> commit == null ? null : new WriteResult(commit, LocalStore.ledgerOf(db), null));
     }
 
     @Override

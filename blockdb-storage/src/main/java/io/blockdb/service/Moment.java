@@ -28,7 +28,7 @@ public interface Moment {
 
     /** The newest entry of a key, or null if the key is absent. A key whose value was erased is not absent. */
     @Nullable
-    Entry get(TableName table, byte[] key, Detail detail) throws IOException;
+    Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException;
 
     /**
      * As {@link #get} for many keys of a table, without blocks and authors.
@@ -38,7 +38,7 @@ public interface Moment {
     default List<@Nullable Revision> getAll(TableName table, List<byte[]> keys) throws IOException {
         List<@Nullable Revision> all = new ArrayList<>(keys.size());
         for (byte[] key : keys) {
-            Entry entry = get(table, key, Detail.VALUE);
+            Entry entry = get(table, key, EntryDetail.VALUE);
             all.add(entry == null ? null : entry.revision());
         }
         return all;
@@ -51,7 +51,7 @@ public interface Moment {
      */
     default long count(TableName table, KeyRange range, Runnable goingOn) throws IOException {
         long count = 0;
-        try (Entries keys = scan(Scan.of(table, range, Detail.KEY))) {
+        try (ScanCursor keys = scan(StoreScan.of(table, range, EntryDetail.KEY))) {
             for (; keys.next(); count++) {
                 goingOn.run();
             }
@@ -60,7 +60,7 @@ public interface Moment {
     }
 
     /** The present keys of a range. The caller closes the result. */
-    Entries scan(Scan scan) throws IOException;
+    ScanCursor scan(StoreScan scan) throws IOException;
 
     /**
      * Searches by content, and returns one page.
@@ -68,7 +68,7 @@ public interface Moment {
      * @param goingOn called regularly; an exception that it throws ends the search
      * @throws IllegalArgumentException if the query continues at the position of another one
      */
-    Matches find(Query query, Detail detail, Runnable goingOn) throws IOException;
+    SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException;
 
     /** As {@link Snapshot#history(TableName, byte[], long, int, long)}, with blocks and authors. */
     History history(TableName table, byte[] key, long from, int countMax, long bytesMax) throws IOException;

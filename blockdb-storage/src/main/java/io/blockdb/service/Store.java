@@ -22,13 +22,13 @@ public interface Store {
      *
      * @param answers completes the future, and runs what has to wait
      */
-    CompletableFuture<Written> write(WriteBatch batch, Executor answers);
+    CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers);
 
     /**
      * Waits until the database is as current as asked, and fixes what will be read. The future fails with a {@link
      * NoSuchMomentException} if there is no such moment; with shards the first read may find that out instead.
      */
-    CompletableFuture<Moment> read(At at);
+    CompletableFuture<Moment> read(ReadPoint at);
 
     /** Begins a transaction. The caller commits it or rolls it back. */
     CompletableFuture<Tx> begin(Tx.Options options);

@@ -37,10 +37,10 @@ public interface Tx {
 
     /** As {@link Moment#get}, with the transaction's own writes. */
     @Nullable
-    Entry get(TableName table, byte[] key, Detail detail) throws IOException;
+    Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException;
 
     /** The present keys of a range, ascending. The commit depends on the part that was read. The caller closes them. */
-    Entries scan(TableName table, KeyRange range, Detail detail) throws IOException;
+    ScanCursor scan(TableName table, KeyRange range, EntryDetail detail) throws IOException;
 
     /** As {@link Transaction#put(TableName, byte[], byte[], long)}. */
     void put(TableName table, byte[] key, byte[] value, long expiresAt) throws IOException;
@@ -67,7 +67,8 @@ public interface Tx {
      * @return a future with null if nothing had to be written
      * @throws IOException if nothing was tried; the transaction is still open
      */
-    CompletableFuture<@Nullable Written> commit(List<Condition.Unchanged> rights, Executor answers) throws IOException;
+    CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers)
+            throws IOException;
 
     /** Ends the transaction, and writes nothing. Does nothing if it has ended. */
     void rollback();

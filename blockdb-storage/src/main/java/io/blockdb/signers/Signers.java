@@ -70,7 +70,7 @@ public final class Signers {
         if (address.startsWith(VAULT)) {
             signer = VaultSigner.at(
                     address.substring(VAULT.length()),
-                    new VaultCalls(timeout, vaultToken, vaultTokenFile, vaultAuthorities));
+                    new VaultHttpClient(timeout, vaultToken, vaultTokenFile, vaultAuthorities));
         } else if (address.startsWith(COMMAND)) {
             signer = CommandSigner.of(address.substring(COMMAND.length()), timeout);
         }

@@ -29,19 +29,19 @@ final class VaultSigner implements KeyHolder {
 
     private final URI key;
     private final URI sign;
-    private final VaultCalls calls;
+    private final VaultHttpClient calls;
 
     /** The public keys by version, as Vault last listed them. */
     private volatile SortedMap<Integer, byte[]> versions = new TreeMap<>();
 
-    private VaultSigner(URI key, URI sign, VaultCalls calls) {
+    private VaultSigner(URI key, URI sign, VaultHttpClient calls) {
         this.key = key;
         this.sign = sign;
         this.calls = calls;
     }
 
     /** Null unless this is the URL of a transit key, and the token would not cross a network in the clear. */
-    static @Nullable VaultSigner at(String url, VaultCalls calls) {
+    static @Nullable VaultSigner at(String url, VaultHttpClient calls) {
         URI key;
         try {
             key = new URI(url);

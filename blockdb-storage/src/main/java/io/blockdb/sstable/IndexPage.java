@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
  * An index page in memory. It numbers its children, finds most of them without reading its bytes, and refers directly to
  * those that are in the {@link PageCache}.
  *
- * <p>Threading: as {@link Page}.
+ * <p>Threading: as {@link SstablePage}.
  */
-final class IndexPage extends Page {
+final class IndexPage extends SstablePage {
 
     /** Memory for a child: its word, the offset of its entry, and a reference. */
     private static final int CHILD_BYTES = 20;
 
     /** The children that are cached. Only the cache changes this array. */
-    final @Nullable Page[] children;
+    final @Nullable SstablePage[] children;
 
     /** What the separators share. The last one does not count, because at the end of a file it has a single byte. */
     private final byte[] prefix;
@@ -26,16 +26,16 @@ final class IndexPage extends Page {
 
     private final int[] entryOffsets;
 
-    IndexPage(Page content) {
+    IndexPage(SstablePage content) {
         super(content);
-        PageCursor cursor = new PageCursor(true);
+        SstablePageCursor cursor = new SstablePageCursor(true);
         cursor.reset(content);
         int count = 0;
         for (cursor.first(); cursor.valid(); cursor.next()) {
             count++;
         }
         this.prefix = prefix(cursor);
-        this.children = new Page[count];
+        this.children = new SstablePage[count];
         this.entryOffsets = new int[count];
         this.words = new long[count - 1];
         cursor.first();
@@ -46,7 +46,7 @@ final class IndexPage extends Page {
         }
     }
 
-    private static byte[] prefix(PageCursor cursor) {
+    private static byte[] prefix(SstablePageCursor cursor) {
         cursor.first();
         byte[] first = Arrays.copyOf(cursor.key(), cursor.keyLength());
         cursor.last();
@@ -69,7 +69,7 @@ final class IndexPage extends Page {
         if (child == lastChild() || words[child] != word) {
             return child;
         }
-        PageCursor cursor = new PageCursor(false);
+        SstablePageCursor cursor = new SstablePageCursor(false);
         cursor.reset(this);
         return cursor.seek(target, length, sequence)
                 ? Arrays.binarySearch(entryOffsets, cursor.entryAt())
@@ -78,7 +78,7 @@ final class IndexPage extends Page {
 
     /** Where a child is in the file. */
     FrameRef frameOf(int child) {
-        PageCursor cursor = new PageCursor(false);
+        SstablePageCursor cursor = new SstablePageCursor(false);
         cursor.reset(this);
         return cursor.childAt(entryOffsets[child]);
     }

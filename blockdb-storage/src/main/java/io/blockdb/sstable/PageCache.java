@@ -74,19 +74,19 @@ public final class PageCache {
 
     /** The page at an offset of a file, or null if it is not cached. */
     @Nullable
-    Page get(long fileNumber, long offset) {
+    SstablePage get(long fileNumber, long offset) {
         long number = numberOf(fileNumber);
         int hash = hash(number, offset);
-        Page page = segment(hash).get(number, offset, hash);
+        SstablePage page = segment(hash).get(number, offset, hash);
         (page == null ? misses : hits).increment();
         return page;
     }
 
     /** The page at a place in an array of shortcuts, or null. It may be cached nevertheless. */
     @Nullable
-    Page get(@Nullable Page[] shortcuts, int shortcut) {
+    SstablePage get(@Nullable SstablePage[] shortcuts, int shortcut) {
         // A race is harmless: the content of a page is final, and an evicted page stays valid.
-        Page page = shortcuts[shortcut];
+        SstablePage page = shortcuts[shortcut];
         if (page != null) {
             if (!page.read) {
                 page.read = true;
@@ -100,11 +100,11 @@ public final class PageCache {
      * As {@link #get(Page[], int)}, the bytes of many pages; null for those that are not there. It counts the hits at the end,
      * because the processor finishes all reads before it counts.
      */
-    byte[][] bytesOf(@Nullable Page[] shortcuts, int[] places) {
+    byte[][] bytesOf(@Nullable SstablePage[] shortcuts, int[] places) {
         byte[][] bytes = new byte[places.length][];
         int found = 0;
         for (int i = 0; i < places.length; i++) {
-            Page page = shortcuts[places[i]];
+            SstablePage page = shortcuts[places[i]];
             if (page != null) {
                 if (!page.read) {
                     page.read = true;
@@ -123,7 +123,7 @@ public final class PageCache {
      *
      * @return the cached page, or the given one if it was not cached
      */
-    Page put(Page page, @Nullable Page[] shortcuts, int shortcut) {
+    SstablePage put(SstablePage page, @Nullable SstablePage[] shortcuts, int shortcut) {
         int hash = hash(page.fileNumber, page.offset);
         return segment(hash).put(page, hash, shortcuts, shortcut);
     }
@@ -178,13 +178,13 @@ public final class PageCache {
 
     private static final class Segment {
         private final long capacity;
-        private final AtomicReferenceArray<@Nullable Page> buckets;
+        private final AtomicReferenceArray<@Nullable SstablePage> buckets;
 
         @GuardedBy("this")
         private long bytes;
 
         @GuardedBy("this")
-        private @Nullable Page hand;
+        private @Nullable SstablePage hand;
 
         Segment(long capacity) {
             this.capacity = capacity;
@@ -193,8 +193,8 @@ public final class PageCache {
         }
 
         @Nullable
-        Page get(long fileNumber, long offset, int hash) {
-            for (Page page = buckets.get(bucket(hash)); page != null; page = page.nextInChain) {
+        SstablePage get(long fileNumber, long offset, int hash) {
+            for (SstablePage page = buckets.get(bucket(hash)); page != null; page = page.nextInChain) {
                 if (page.offset == offset && page.fileNumber == fileNumber) {
                     if (!page.read) {
                         page.read = true;
@@ -205,12 +205,12 @@ public final class PageCache {
             return null;
         }
 
-        synchronized Page put(Page added, int hash, @Nullable Page[] shortcuts, int shortcut) {
+        synchronized SstablePage put(SstablePage added, int hash, @Nullable SstablePage[] shortcuts, int shortcut) {
             if (added.memoryBytes() > capacity) {
                 return added;
             }
-            Page there = get(added.fileNumber, added.offset, hash);
-            Page page = there == null ? add(added, hash) : there;
+            SstablePage there = get(added.fileNumber, added.offset, hash);
+            SstablePage page = there == null ? add(added, hash) : there;
             removeShortcut(page);
             page.shortcuts = shortcuts;
             page.shortcut = shortcut;
@@ -218,7 +218,7 @@ public final class PageCache {
             return page;
         }
 
-        private static void removeShortcut(Page page) {
+        private static void removeShortcut(SstablePage page) {
             if (page.shortcuts != null) {
                 page.shortcuts[page.shortcut] = null;
                 page.shortcuts = null;
@@ -226,7 +226,7 @@ public final class PageCache {
         }
 
         @GuardedBy("this")
-        private Page add(Page added, int hash) {
+        private SstablePage add(SstablePage added, int hash) {
             while (bytes + added.memoryBytes() > capacity) {
                 makeRoom();
             }
@@ -234,7 +234,7 @@ public final class PageCache {
             added.nextInChain = buckets.get(bucket);
             buckets.set(bucket, added);
             bytes += added.memoryBytes();
-            Page at = hand;
+            SstablePage at = hand;
             if (at == null) {
                 hand = added;
             } else {
@@ -249,7 +249,7 @@ public final class PageCache {
 
         @GuardedBy("this")
         private void makeRoom() {
-            Page at = hand;
+            SstablePage at = hand;
             if (at == null) {
                 throw new AssertionError("the cache is empty, but " + bytes + " bytes are counted");
             }
@@ -261,18 +261,18 @@ public final class PageCache {
             remove(at);
         }
 
-        synchronized void evict(Predicate<Page> unwanted) {
-            Page start = hand;
+        synchronized void evict(Predicate<SstablePage> unwanted) {
+            SstablePage start = hand;
             if (start == null) {
                 return;
             }
             // Go around once. The end is determined first, because removed pages leave the ring.
-            Page last = start.before;
-            Page at = start;
+            SstablePage last = start.before;
+            SstablePage at = start;
             boolean more = true;
             while (more) {
                 more = at != last;
-                Page behind = at.behind;
+                SstablePage behind = at.behind;
                 if (unwanted.test(at)) {
                     remove(at);
                 }
@@ -281,10 +281,10 @@ public final class PageCache {
         }
 
         @GuardedBy("this")
-        private void remove(Page gone) {
+        private void remove(SstablePage gone) {
             int bucket = bucket(hash(gone.fileNumber, gone.offset));
-            Page previous = null;
-            Page next = buckets.get(bucket);
+            SstablePage previous = null;
+            SstablePage next = buckets.get(bucket);
             while (next != gone && next != null) {
                 previous = next;
                 next = next.nextInChain;

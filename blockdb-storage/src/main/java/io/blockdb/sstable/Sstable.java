@@ -41,13 +41,13 @@ public final class Sstable implements Closeable {
     private final Path path;
     private final MappedFile map;
     private final PageCache cache;
-    private final FrameReader frames;
+    private final SstableFrameReader frames;
     private final SstableMetadata metadata;
     /** Kept in memory, because every read starts with it. */
-    private final Page root;
+    private final SstablePage root;
 
     /** The chunks of the filter that are cached. Only the cache changes this array. */
-    private final @Nullable Page[] filter;
+    private final @Nullable SstablePage[] filter;
 
     /** Number of sampled keys in a row that have passed the filter. A race can only falsify this hint. */
     private int passes;
@@ -60,11 +60,11 @@ public final class Sstable implements Closeable {
         this.cache = cache;
         String name = SstableFormat.displayName(path);
         this.metadata = SstableMetadata.read(map::get, name, fileNumber, map.size());
-        this.frames = new FrameReader(
+        this.frames = new SstableFrameReader(
                 map::get, name, fileNumber, metadata.properties().offset());
         this.root =
                 page(kind(metadata.height()), metadata.root(), frames.read(kind(metadata.height()), metadata.root()));
-        this.filter = new Page[BloomFilter.chunks(metadata.filterBlocks())];
+        this.filter = new SstablePage[BloomFilter.chunks(metadata.filterBlocks())];
     }
 
     /**
@@ -130,11 +130,11 @@ public final class Sstable implements Closeable {
             return null;
         }
         long sequence = clamp(maxSequence);
-        Page page = root;
+        SstablePage page = root;
         for (int height = metadata.height(); page instanceof IndexPage parent; height--) {
             page = child(parent, height, parent.childFor(indexKey, indexKey.length, sequence), true);
         }
-        PageCursor cursor = new PageCursor(false);
+        SstablePageCursor cursor = new SstablePageCursor(false);
         cursor.reset(page);
         if (!cursor.seek(indexKey, indexKey.length, sequence) || !cursor.isExact()) {
             countPasses(0);
@@ -151,7 +151,7 @@ public final class Sstable implements Closeable {
         if (Arrays.compareUnsigned(indexKey, summary().largestKey()) > 0) {
             return 1;
         }
-        Page page = root;
+        SstablePage page = root;
         for (int height = metadata.height(); page instanceof IndexPage parent; height--) {
             int child = parent.childFor(indexKey, indexKey.length, MAX_SEQUENCE);
             if (height == 1) {
@@ -211,7 +211,7 @@ public final class Sstable implements Closeable {
     /** The chunk of the filter that has a block. */
     private byte[] filterChunk(int block) throws IOException {
         int chunk = block / FILTER_BLOCKS_PER_CHUNK;
-        Page page = cache.get(filter, chunk);
+        SstablePage page = cache.get(filter, chunk);
         return (page != null ? page : cache.put(fetch(KIND_FILTER, metadata.filterChunk(chunk)), filter, chunk))
                 .bytes();
     }
@@ -268,7 +268,7 @@ public final class Sstable implements Closeable {
         return metadata.height();
     }
 
-    Page root() {
+    SstablePage root() {
         return root;
     }
 
@@ -278,26 +278,26 @@ public final class Sstable implements Closeable {
      * @param height height of the parent above the data pages
      * @param keep whether to cache the child
      */
-    Page child(IndexPage parent, int height, int child, boolean keep) throws IOException {
-        Page cached = cache.get(parent.children, child);
+    SstablePage child(IndexPage parent, int height, int child, boolean keep) throws IOException {
+        SstablePage cached = cache.get(parent.children, child);
         if (cached != null) {
             return cached;
         }
-        Page page = fetch(kind(height - 1), parent.frameOf(child));
+        SstablePage page = fetch(kind(height - 1), parent.frameOf(child));
         return keep ? cache.put(page, parent.children, child) : page;
     }
 
-    private Page fetch(int kind, FrameRef frame) throws IOException {
-        Page cached = cache.get(fileNumber(), frame.offset());
+    private SstablePage fetch(int kind, FrameRef frame) throws IOException {
+        SstablePage cached = cache.get(fileNumber(), frame.offset());
         return cached != null ? cached : page(kind, frame, load(kind, frame));
     }
 
-    private Page page(int kind, FrameRef frame, byte[] raw) {
+    private SstablePage page(int kind, FrameRef frame, byte[] raw) {
         long number = cache.numberOf(fileNumber());
         if (kind == KIND_FILTER) {
-            return Page.ofFilter(number, frame.offset(), raw);
+            return SstablePage.ofFilter(number, frame.offset(), raw);
         }
-        Page page = Page.ofEntries(number, frame.offset(), raw);
+        SstablePage page = SstablePage.ofEntries(number, frame.offset(), raw);
         return kind == KIND_INDEX ? new IndexPage(page) : page;
     }
 

@@ -24,7 +24,7 @@ final class SstableCursor implements EntryCursor {
     private final IndexPage[] parents;
 
     private final int[] children;
-    private final PageCursor leaf = new PageCursor(true);
+    private final SstablePageCursor leaf = new SstablePageCursor(true);
     private boolean valid;
 
     SstableCursor(Sstable table, @Nullable TableName only) {
@@ -152,7 +152,7 @@ final class SstableCursor implements EntryCursor {
         if (children[level] == child) {
             return;
         }
-        Page page = table.child(parents[level], level + 1, child, only != null || level > 0);
+        SstablePage page = table.child(parents[level], level + 1, child, only != null || level > 0);
         children[level] = child;
         if (page instanceof IndexPage parent) {
             parents[level - 1] = parent;

@@ -102,7 +102,7 @@ record SstableMetadata(
                     0,
                     "properties at " + properties.offset() + "+" + properties.length() + " do not end at the footer");
         }
-        FrameReader frames = new FrameReader(source, file, fileNumber, properties.end());
+        SstableFrameReader frames = new SstableFrameReader(source, file, fileNumber, properties.end());
         byte[] raw = frames.read(KIND_PROPERTIES, properties);
         return decode(
                 new ByteReader(file, properties.offset() + FRAME_HEAD_LENGTH, raw, 0, raw.length),

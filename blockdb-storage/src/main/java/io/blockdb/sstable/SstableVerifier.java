@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class SstableVerifier {
     private final String file;
     private final SstableMetadata metadata;
-    private final FrameReader frames;
+    private final SstableFrameReader frames;
     private final byte[][] filter;
     private final SstableSink sink;
 
@@ -65,8 +65,8 @@ final class SstableVerifier {
         this.file = file;
         this.sink = sink;
         this.metadata = SstableMetadata.read(source, file, fileNumber, size);
-        this.frames =
-                new FrameReader(source, file, fileNumber, metadata.properties().offset());
+        this.frames = new SstableFrameReader(
+                source, file, fileNumber, metadata.properties().offset());
         this.filter = readFilter();
     }
 

@@ -48,7 +48,7 @@ public final class SstableWriter implements Closeable {
     private final long fileNumber;
     private final SstableOptions options;
     private final WritableFile file;
-    private final FrameWriter frames;
+    private final SstableFrameWriter frames;
 
     private final PageBuilder data;
     /** Element i collects the separators of the pages at height i; those at height 0 are the data pages. */
@@ -84,7 +84,7 @@ public final class SstableWriter implements Closeable {
         this.options = options;
         this.data = new PageBuilder(options.pageSize(), options.restartInterval());
         this.file = fileSystem.create(path);
-        this.frames = new FrameWriter(file, fileNumber);
+        this.frames = new SstableFrameWriter(file, fileNumber);
     }
 
     /**

@@ -16,7 +16,7 @@ public final class TlsStores {
     private TlsStores() {}
 
     /** Presents a certificate with its chain. */
-    public static KeyManager[] showing(PrivateKey key, List<X509Certificate> chain)
+    public static KeyManager[] keyManagers(PrivateKey key, List<X509Certificate> chain)
             throws GeneralSecurityException, IOException {
         KeyStore store = empty();
         char[] none = new char[0];
@@ -27,7 +27,7 @@ public final class TlsStores {
     }
 
     /** Trusts only these authorities. */
-    public static TrustManager[] trusting(List<X509Certificate> authorities)
+    public static TrustManager[] trustManagers(List<X509Certificate> authorities)
             throws GeneralSecurityException, IOException {
         KeyStore store = empty();
         for (X509Certificate authority : authorities) {

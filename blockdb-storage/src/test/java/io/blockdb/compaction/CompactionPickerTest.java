@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.manifest.Version;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.util.List;
@@ -70,9 +70,9 @@ final class CompactionPickerTest {
             steps++;
             assertTrue(steps < 10_000, "compaction does not come to an end: " + index.version());
         }
-        Version version = index.version();
+        IndexVersion version = index.version();
         assertTrue(version.level(0).size() < OPTIONS.level0Threshold());
-        for (int level = 1; level < Version.LEVELS - 1; level++) {
+        for (int level = 1; level < IndexVersion.LEVELS - 1; level++) {
             assertTrue(version.totalBytes(level) <= OPTIONS.levelBytesMax(level));
         }
         assertEquals(0, new CompactionPicker(OPTIONS).compactionDebt(version));

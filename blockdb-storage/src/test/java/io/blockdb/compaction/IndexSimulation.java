@@ -8,8 +8,8 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.Position;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -33,7 +33,7 @@ final class IndexSimulation {
     private final Map<Long, List<Entry>> contents = new HashMap<>();
     private static final LedgerId LEDGER = LedgerId.of(new byte[LedgerId.LENGTH]);
 
-    private Version version = Version.empty();
+    private IndexVersion version = IndexVersion.empty();
     private long sequence;
     private long flushes;
     private long flushedBytes;
@@ -45,7 +45,7 @@ final class IndexSimulation {
         this.picker = new CompactionPicker(options);
     }
 
-    Version version() {
+    IndexVersion version() {
         return version;
     }
 
@@ -114,10 +114,10 @@ final class IndexSimulation {
         compaction.inputs().forEach(input -> contents.remove(input.fileNumber()));
     }
 
-    /** Splits the output like {@link CompactionRun}. */
+    /** Splits the output like {@link CompactionJob}. */
     private List<SstableInfo> outputs(Compaction compaction, List<Entry> merged) {
         List<SstableInfo> outputs = new ArrayList<>();
-        GrandparentMeter meter = new GrandparentMeter(compaction.grandparents());
+        GrandparentOverlapTracker meter = new GrandparentOverlapTracker(compaction.grandparents());
         long number = version.nextFileNumber();
         int from = 0;
         for (int i = 0; i < merged.size(); i++) {

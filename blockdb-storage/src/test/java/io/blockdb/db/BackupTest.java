@@ -91,7 +91,7 @@ class BackupTest {
         assertTrue(report.filesLinked() > 0 && report.filesCopied() > 0, report::toString);
         assertEquals(List.of("ANCHOR"), files.list(BACKUP.resolve("keys")));
         assertEquals(
-                List.of(new KnownBackups.Known(
+                List.of(new KnownBackups.KnownBackup(
                         BACKUP, KnownBackups.read(files, Workload.ROOT).get(0).timeMicros(), report.blocks() - 1)),
                 KnownBackups.read(files, Workload.ROOT));
         workload.close();

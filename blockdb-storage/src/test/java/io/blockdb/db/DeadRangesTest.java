@@ -10,7 +10,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.index.DeadRanges;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.View;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.memtable.Memtable;
@@ -192,11 +192,11 @@ class DeadRangesTest {
         for (boolean forward : new boolean[] {true, false}) {
             for (int put : new int[] {9, 10, 15, 19, 20}) {
                 DeadRanges ranges = new DeadRanges();
-                DeadRanges.Watch watch = ranges.watch(indexKey(forward ? 10 : 20));
+                DeadRanges.PutTracker tracker = ranges.watch(indexKey(forward ? 10 : 20));
                 assertTrue(ranges.inUse());
                 ranges.inserted(QUEUE, key(put), EntryLeaf.KIND_PUT);
                 ranges.inserted(QUEUE, key(12), EntryLeaf.KIND_DELETE);
-                ranges.end(watch, new DeadRanges.Range(indexKey(10), indexKey(20), 50, 0, 10));
+                ranges.end(tracker, new DeadRanges.Range(indexKey(10), indexKey(20), 50, 0, 10));
                 boolean outside = put < 10 || put >= 20;
                 assertEquals(outside, ranges.edge(indexKey(12), 100, 0, forward) != null, "put of key " + put);
                 assertEquals(outside, ranges.inUse());
@@ -252,7 +252,7 @@ class DeadRangesTest {
 
     private static void first(BlockDb db, AtomicLong moves) throws IOException {
         LedgerState state = db.engine().state();
-        View view = new View(state, state.entries(), 1, null);
+        ReadView view = new ReadView(state, state.entries(), 1, null);
         Memtable newest = state.index().state().active();
         EntryCursor entries = new CountingCursor(state.index().cursor(QUEUE), moves);
         try (KeyCursor cursor =

@@ -14,7 +14,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ProofException;
@@ -310,13 +310,13 @@ class ErasureInCopiesTest {
 
     private long offset(Commit put) throws IOException {
         try (BlockDb db = BlockDb.open(Workload.ROOT, readOnly(files))) {
-            ValuePlace place =
+            ValueLocation place =
                     db.engine().state().ledger().blockOfSequence(put.sequence()).valuePlace(0);
             return assertNotNullPlace(place).offset();
         }
     }
 
-    private static ValuePlace assertNotNullPlace(@Nullable ValuePlace place) {
+    private static ValueLocation assertNotNullPlace(@Nullable ValueLocation place) {
         if (place == null) {
             throw new AssertionError("the value has no frame");
         }

@@ -409,8 +409,8 @@ class ErasureTest {
             files.setContent(QUARANTINE.resolve("repair-1/report.txt"), new byte[9]);
             Path older = Path.of("/backups/older");
             Path newer = Path.of("/backups/newer");
-            KnownBackups.record(files, Workload.ROOT, new KnownBackups.Known(older, 1, put.height() - 1));
-            KnownBackups.record(files, Workload.ROOT, new KnownBackups.Known(newer, 2, put.height()));
+            KnownBackups.record(files, Workload.ROOT, new KnownBackups.KnownBackup(older, 1, put.height() - 1));
+            KnownBackups.record(files, Workload.ROOT, new KnownBackups.KnownBackup(newer, 2, put.height()));
             assertEquals(new ErasureCopies(List.of(torn, kept), List.of(newer)), db.copiesOf(put.sequence()));
             assertEquals(List.of(torn, kept), db.purgeQuarantine());
             assertEquals(new ErasureCopies(List.of(), List.of(newer)), db.copiesOf(put.sequence()));

@@ -9,14 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
-import io.blockdb.db.index.Index;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.FaultRule;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.DiskFullException;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
-import io.blockdb.manifest.Version;
 import io.blockdb.sstable.SstableFormat;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -83,7 +83,7 @@ class FailureOutsideLedgerTest {
 
     /** Checks that the manifest names each SSTable on the disk, so that failed attempts left no files. */
     private void checkFiles() throws IOException {
-        Version version = Objects.requireNonNull(Manifest.read(files, INDEX));
+        IndexVersion version = Objects.requireNonNull(Manifest.read(files, INDEX));
         Set<String> named = new TreeSet<>();
         version.files()
                 .forEach(file -> named.add(SstableFormat.path(Workload.ROOT, file.fileNumber())
@@ -223,7 +223,7 @@ class FailureOutsideLedgerTest {
         try (BlockDb db = BlockDb.open(Workload.ROOT, options)) {
             files.failWhen((operation, path, number) -> operation == Operation.USABLE_SPACE && path.equals(INDEX));
             put(db, 1000);
-            Index index = db.engine().state().index();
+            LsmIndex index = db.engine().state().index();
             assertTrue(index.state().tables().version().level(0).size() > 12, "writers would wait for a compaction");
             files.clearFaults();
             check(db);
@@ -330,7 +330,7 @@ class FailureOutsideLedgerTest {
             assertThrows(
                     CorruptionException.class,
                     () -> db.engine().state().ledger().tree().leaf(1));
-            await(() -> !db.engine().state().ledger().tree().needsMending());
+            await(() -> !db.engine().state().ledger().tree().needsRepair());
             Workload.checkTree(db);
         }
     }

@@ -8,7 +8,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.SortField;
 import io.blockdb.db.index.FieldIndex;
-import io.blockdb.db.index.FieldStep;
+import io.blockdb.db.index.FieldIndexUpdate;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.testing.Sample;
@@ -84,7 +84,7 @@ class FieldStepTest {
             Ledger ledger = db.engine().state().ledger();
             try (FieldIndex index =
                     FieldIndex.open(root, options(files), db.engine().state().index(), ledger, false, false)) {
-                try (FieldStep step = new FieldStep(index, TABLE, fields, false, done -> {})) {
+                try (FieldIndexUpdate step = new FieldIndexUpdate(index, TABLE, fields, false, done -> {})) {
                     assertTrue(step.add(ledger.blockOfSequence(batch.sequence())));
                     assertTrue(files.exists(root.resolve("index/000001.sst")));
                     IndexKeys keys = new IndexKeys(fields, false, done -> {});

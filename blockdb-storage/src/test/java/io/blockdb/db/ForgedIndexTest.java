@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.TableName;
-import io.blockdb.compaction.CompactionRun;
+import io.blockdb.compaction.CompactionJob;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.sstable.PageCache;
 import io.blockdb.sstable.Sstable;
 import io.blockdb.sstable.SstableFormat;
@@ -76,7 +76,7 @@ class ForgedIndexTest {
     /** Rewrites the SSTable that contains a sequence. */
     private MemoryFileSystem forge(long sequence, Change change) throws IOException {
         MemoryFileSystem forged = disk.crashClone(UnsyncedPolicy.DROP_NONE, new Random(1));
-        Version version = assertNotNull2(Manifest.read(forged, ROOT.resolve("index")));
+        IndexVersion version = assertNotNull2(Manifest.read(forged, ROOT.resolve("index")));
         for (SstableInfo file : version.files()) {
             List<Entry> entries = entries(forged, file);
             int target = -1;
@@ -94,7 +94,7 @@ class ForgedIndexTest {
         throw new AssertionError("no SSTable holds sequence " + sequence);
     }
 
-    private static Version assertNotNull2(Version version) {
+    private static IndexVersion assertNotNull2(IndexVersion version) {
         assertNotNull(version);
         return version;
     }
@@ -126,7 +126,7 @@ class ForgedIndexTest {
                 writer.add(
                         entry.key(), 0, entry.key().length, entry.sequence(), entry.value(), 0, entry.value().length);
             }
-            return CompactionRun.info(writer.finish(), level);
+            return CompactionJob.info(writer.finish(), level);
         }
     }
 

@@ -19,7 +19,7 @@ import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.BlockEntry;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.StoredValue;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.CommitRecord;
 import io.blockdb.proof.DoneRecord;
@@ -300,7 +300,7 @@ class ForgedRulesTest {
 
     /** Overwrites the first {@code bytes} bytes of the salted value's frame, like an interrupted erasure. */
     private void overwrite(MemoryFileSystem files, boolean half) throws IOException {
-        ValuePlace place;
+        ValueLocation place;
         try (BlockDb db = BlockDb.open(ROOT, options(disk).withReadOnly(true))) {
             place = assertFound(
                     db.engine().state().ledger().blockOfSequence(salted).valuePlace(0));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
 import io.blockdb.base.TableName;
-import io.blockdb.db.rules.Catalog;
+import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
 import java.io.IOException;
@@ -171,7 +171,7 @@ class GrowthTest {
     }
 
     private static long bytesPerTable(int tables) {
-        Catalog catalog = new Catalog();
+        TableCatalog catalog = new TableCatalog();
         long before = THREADS.getCurrentThreadAllocatedBytes();
         for (int i = 0; i < tables; i++) {
             catalog.put(new TableInfo(TableName.of("t" + i), TablePolicy.VERSIONED, false, true));

@@ -9,13 +9,13 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.StoredValue;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.Arrays;
@@ -28,7 +28,7 @@ final class IndexAudit {
      * Fails unless the index of an idle database contains exactly what its ledger contains, and the ledger is valid.
      */
     static void check(BlockDb db) throws IOException {
-        Index index = db.engine().state().index();
+        LsmIndex index = db.engine().state().index();
         long inLedger = checkLedgerEntries(db.engine().state().ledger(), index);
         long forward = 0;
         long backward = 0;
@@ -43,7 +43,7 @@ final class IndexAudit {
         assertEquals(inLedger, report.entries());
     }
 
-    private static long checkLedgerEntries(Ledger ledger, Index index) throws IOException {
+    private static long checkLedgerEntries(Ledger ledger, LsmIndex index) throws IOException {
         long entries = 0;
         try (LedgerCursor blocks = ledger.blocksFrom(Ledger.GENESIS)) {
             for (LedgerBlock block; (block = blocks.next()) != null; ) {
@@ -56,7 +56,7 @@ final class IndexAudit {
         return entries;
     }
 
-    private static void checkEntry(Ledger ledger, Index index, LedgerBlock block, int number) throws IOException {
+    private static void checkEntry(Ledger ledger, LsmIndex index, LedgerBlock block, int number) throws IOException {
         long sequence = block.header().firstSequence() + number;
         EntryLeaf leaf = block.leaf(number);
         IndexHit hit = index.get(leaf.table(), leaf.key(), sequence);
@@ -72,13 +72,13 @@ final class IndexAudit {
             return;
         }
         StoredValue stored = block.value(number);
-        ValuePlace place = value.place();
+        ValueLocation place = value.place();
         assertArrayEquals(
                 stored.value(),
                 place == null ? value.inlineValue() : ledger.value(place).value());
     }
 
-    private static long walk(Index index, TableName table, boolean forward) throws IOException {
+    private static long walk(LsmIndex index, TableName table, boolean forward) throws IOException {
         long count = 0;
         byte[] lastKey = null;
         long lastSequence = 0;

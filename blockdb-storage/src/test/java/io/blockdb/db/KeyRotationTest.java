@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.db.signing.Signatures;
+import io.blockdb.db.signing.CheckpointSignatures;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.io.WritableFile;
@@ -60,7 +60,7 @@ class KeyRotationTest {
     }
 
     private static boolean signed(BlockDb db, VerifierKey key) throws IOException {
-        return Signatures.problem(db.checkpoint(), List.of(key)) == null;
+        return CheckpointSignatures.problem(db.checkpoint(), List.of(key)) == null;
     }
 
     private static ProvedEntry verified(@Nullable Receipt receipt, VerifierKey... keys) {

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.EntryCursor;
 import io.blockdb.base.MergingCursor;
 import io.blockdb.base.TableName;
-import io.blockdb.db.index.Index;
 import io.blockdb.db.index.LevelCursor;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.io.Environment;
 import io.blockdb.io.MemoryFileSystem;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.sstable.SharedSstable;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -56,9 +56,9 @@ class LevelCursorTest {
                 db.put(TABLES.get(random.nextInt(50) == 0 ? 1 : 2 * random.nextInt(2)), key(), new byte[40]);
             }
             new Quiet(db).await();
-            Index index = db.engine().state().index();
-            Version version = index.state().tables().version();
-            for (int level = 1; level < Version.LEVELS; level++) {
+            LsmIndex index = db.engine().state().index();
+            IndexVersion version = index.state().tables().version();
+            for (int level = 1; level < IndexVersion.LEVELS; level++) {
                 for (TableName table : TABLES) {
                     List<SstableInfo> files =
                             version.overlapping(level, table.indexKey(new byte[0]), table.indexKeyBehindAll());
@@ -72,7 +72,7 @@ class LevelCursorTest {
         assertTrue(deepest > 3, "too few SSTables in a level: " + deepest);
     }
 
-    private void compare(Index index, TableName table, List<SstableInfo> files) throws IOException {
+    private void compare(LsmIndex index, TableName table, List<SstableInfo> files) throws IOException {
         List<SharedSstable> opened = new ArrayList<>();
         List<EntryCursor> cursors = new ArrayList<>();
         for (SstableInfo file : files) {

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.blockdb.base.Position;
 import io.blockdb.base.TableName;
 import io.blockdb.db.RefusedException.Reason;
-import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.BatchDecider;
-import io.blockdb.db.rules.Standing;
+import io.blockdb.db.rules.DecisionView;
 import io.blockdb.db.rules.UniqueIndexes;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
@@ -146,22 +146,22 @@ class LimitsTest {
 
     @Test
     void theLastSequenceIsTwoToThe53MinusOne() throws IOException {
-        Standing standing = new Standing(
+        DecisionView view = new DecisionView(
                 engine.engine.state().index(),
                 engine.engine.state().ledger(),
-                new LastBlock(engine.engine.state().ledger()),
+                new LastBlockCache(engine.engine.state().ledger()),
                 EntryLeaf.NUMBER_MAX - 1);
         Decider decider = new BatchDecider(
-                standing,
+                view,
                 engine.engine.state().catalog(),
                 new UniqueIndexes() {
                     @Override
-                    public List<Unique> of(TableName table) {
+                    public List<UniqueIndex> of(TableName table) {
                         return List.of();
                     }
 
                     @Override
-                    public Claimant newest(Unique index, byte[] claim, long before) {
+                    public Claimant newest(UniqueIndex index, byte[] claim, long before) {
                         throw new AssertionError("there is no unique index");
                     }
                 },

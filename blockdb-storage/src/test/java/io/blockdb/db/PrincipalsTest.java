@@ -18,7 +18,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.CredentialsTable;
 import io.blockdb.db.rules.PrincipalsTable;
-import io.blockdb.db.state.View;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ProofExportChecker;
@@ -63,7 +63,7 @@ class PrincipalsTest {
 
     /** The value of a key of {@code _credentials}, which only the engine can read. */
     private static String stored(BlockDb db, byte[] key) throws IOException {
-        View view = new View(db.engine().state(), db.snapshot().sequence(), 0, null);
+        ReadView view = new ReadView(db.engine().state(), db.snapshot().sequence(), 0, null);
         Revision found = view.credential(key);
         assertNotNull(found);
         assertNotNull(found.value());

@@ -2,7 +2,7 @@ package io.blockdb.db;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.db.index.Index;
+import io.blockdb.db.index.LsmIndex;
 import java.util.concurrent.locks.LockSupport;
 
 /** Waits until the background work of a database has finished, so that a test can check a stable state. */
@@ -11,7 +11,7 @@ record Quiet(BlockDb db) {
 
     /** Returns when nothing is left to flush, erase or compact, or when that work keeps failing. */
     void await() {
-        Index index = db.engine().state().index();
+        LsmIndex index = db.engine().state().index();
         long begin = System.nanoTime();
         while (index.failure() == null
                 && index.problem() == null

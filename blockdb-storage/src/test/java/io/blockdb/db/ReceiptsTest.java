@@ -11,7 +11,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerId;
 import io.blockdb.db.signing.EntryTree;
-import io.blockdb.db.signing.Receipts;
+import io.blockdb.db.signing.ReceiptFactory;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerTree;
@@ -85,7 +85,7 @@ class ReceiptsTest {
     void everyEntryHasOne() throws Exception {
         try (EngineFixture fixture = EngineFixture.founded()) {
             fill(fixture);
-            Receipts receipts = new Receipts(fixture.engine.state());
+            ReceiptFactory receipts = new ReceiptFactory(fixture.engine.state());
             long blocks = fixture.engine.head().blocks();
             Checkpoint newest = checkpoint(fixture.engine, blocks);
             for (LedgerBlock block : fixture.blocksFrom(0)) {
@@ -124,7 +124,7 @@ class ReceiptsTest {
             long first = fixture.commits(
                             new Ask().putSalted("erasable", "a", "one", 1).putSalted("erasable", "b", "two", 2))
                     .sequence();
-            Receipts receipts = new Receipts(fixture.engine.state());
+            ReceiptFactory receipts = new ReceiptFactory(fixture.engine.state());
             long blocks = fixture.engine.head().blocks();
             assertNotNull(receipts.of(first, checkpoint(fixture.engine, blocks)).value());
             fixture.commits(new Ask().erase(first));
@@ -143,7 +143,7 @@ class ReceiptsTest {
         try (EngineFixture fixture = EngineFixture.founded()) {
             fill(fixture);
             Engine engine = fixture.engine;
-            Receipts receipts = new Receipts(engine.state());
+            ReceiptFactory receipts = new ReceiptFactory(engine.state());
             LedgerTree tree = engine.state().ledger().tree();
             LedgerId other = LedgerId.parse("f00102030405060708090a0b0c0d0e0f");
             long newest = engine.head().entries() - 1;
@@ -163,7 +163,7 @@ class ReceiptsTest {
 
     /** The engine rebuilds a damaged tree in the background, and refuses proofs meanwhile. */
     private static void awaitMended(LedgerTree tree) throws InterruptedException {
-        while (tree.needsMending()) {
+        while (tree.needsRepair()) {
             Thread.sleep(1);
         }
     }
@@ -180,7 +180,7 @@ class ReceiptsTest {
         Path leaves = EngineFixture.ROOT.resolve("tree").resolve("height-00");
         files.corrupt(leaves, 100 * 32 + 7, 4);
         try (EngineFixture fixture = EngineFixture.reopened(files)) {
-            Receipts receipts = new Receipts(fixture.engine.state());
+            ReceiptFactory receipts = new ReceiptFactory(fixture.engine.state());
             Checkpoint newest = checkpoint(fixture.engine, fixture.engine.head().blocks());
             int refused = 0;
             for (LedgerBlock block : fixture.blocksFrom(0)) {
@@ -195,14 +195,14 @@ class ReceiptsTest {
             assertEquals(1, refused, "the damage was not met, or was not repaired");
         }
         try (EngineFixture fixture = EngineFixture.reopened(files)) {
-            Receipts receipts = new Receipts(fixture.engine.state());
+            ReceiptFactory receipts = new ReceiptFactory(fixture.engine.state());
             Checkpoint newest = checkpoint(fixture.engine, fixture.engine.head().blocks());
             for (LedgerBlock block : fixture.blocksFrom(0)) {
                 check(receipts.of(block.header().firstSequence(), newest), block, 0);
             }
             files.corrupt(EngineFixture.ROOT.resolve("ledger/0000000001.seg"), 5000, 1);
             int refused = 0;
-            Receipts fresh = new Receipts(fixture.engine.state());
+            ReceiptFactory fresh = new ReceiptFactory(fixture.engine.state());
             for (long sequence = 0; sequence < 300; sequence++) {
                 try {
                     verify(fresh.of(sequence, newest));

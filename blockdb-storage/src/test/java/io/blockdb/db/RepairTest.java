@@ -13,7 +13,7 @@ import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.testing.Sample;
 import io.blockdb.testing.Seed;
 import java.io.IOException;
@@ -74,7 +74,7 @@ class RepairTest {
     private static long valuesBegin(LedgerBlock block) {
         long begin = block.frameLength();
         for (int i = 0; i < block.entryCount(); i++) {
-            ValuePlace place = block.valuePlace(i);
+            ValueLocation place = block.valuePlace(i);
             begin = place == null
                     ? begin
                     : Math.min(begin, place.offset() - block.place().offset());

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.base.CorruptionException;
-import io.blockdb.db.signing.Signing;
+import io.blockdb.db.signing.SigningService;
 import io.blockdb.io.MemoryFileSystem;
 import io.blockdb.io.MemoryFileSystem.Operation;
 import io.blockdb.io.MemoryFileSystem.UnsyncedPolicy;
@@ -175,7 +175,7 @@ class SigningTest {
     private static void putVeryMuch(BlockDb db) throws IOException {
         byte[] value = new byte[(8 << 20) - 100];
         Seed.random().nextBytes(value); // Random data cannot be compressed.
-        for (long bytes = 0; bytes <= Signing.WAIT_BYTES_MAX; bytes += value.length) {
+        for (long bytes = 0; bytes <= SigningService.WAIT_BYTES_MAX; bytes += value.length) {
             value[0]++;
             db.put(bytes("large" + bytes), value);
         }

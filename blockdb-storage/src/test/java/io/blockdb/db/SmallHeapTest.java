@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.db.index.Index;
-import io.blockdb.db.open.HeapShare;
+import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.open.HeapSizing;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +69,7 @@ class SmallHeapTest {
 
     private Options fit(Options asked, long megabytes) {
         notes.clear();
-        return HeapShare.fit(asked, megabytes * MEGABYTE, notes);
+        return HeapSizing.fit(asked, megabytes * MEGABYTE, notes);
     }
 
     @Test
@@ -97,7 +97,7 @@ class SmallHeapTest {
     void theMemtablesOfAReadOnlyOpenFitTogetherBecauseNoneIsFlushed() {
         for (long heap = 16; heap < 980; heap += 7) {
             Options fitted = fit(Options.defaults().withReadOnly(true), heap);
-            long memtables = fitted.memtableSizeLimit() * Index.READ_ONLY_MEMTABLES_MAX;
+            long memtables = fitted.memtableSizeLimit() * LsmIndex.READ_ONLY_MEMTABLES_MAX;
             assertTrue(memtables <= heap * MEGABYTE / 3, () -> "memtables: " + fitted);
             assertEquals(List.of(), notes);
         }

@@ -55,7 +55,7 @@ final class DiskMappingTest {
         try (MappedFile map = files.map(file)) {
             assertEquals(opened ? ChronicleMappedFile.class : JdkMappedFile.class, map.getClass());
         }
-        assertEquals(opened, Mapping.isChronicle());
+        assertEquals(opened, FileMapper.isChronicle());
     }
 
     @Test
@@ -72,7 +72,7 @@ final class DiskMappingTest {
 
     @Test
     void closingUnmaps() throws IOException {
-        assumeTrue(Mapping.isChronicle(), "the JDK unmaps when it likes");
+        assumeTrue(FileMapper.isChronicle(), "the JDK unmaps when it likes");
         assumeTrue(Files.isReadable(MAPS), "the system lists mappings");
         Path file = Files.write(directory.resolve("to-be-unmapped"), new byte[100_000]);
         for (int i = 0; i < 100; i++) {

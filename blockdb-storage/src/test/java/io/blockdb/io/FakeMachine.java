@@ -1,7 +1,7 @@
 package io.blockdb.io;
 
 /** The clocks of a machine whose time a test controls. */
-final class FakeMachine implements MachineTime {
+final class FakeMachine implements MachineClocks {
     static final long SECOND = 1_000_000;
     static final long MINUTE = 60 * SECOND;
     static final long HOUR = 60 * MINUTE;

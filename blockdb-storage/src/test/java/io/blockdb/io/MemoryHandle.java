@@ -223,7 +223,7 @@ abstract class MemoryHandle {
 
         private CorruptionException damaged(long position, long length, InternalError error) {
             return new CorruptionException(
-                    Mapping.name(path),
+                    FileMapper.name(path),
                     position,
                     length,
                     "mapped page cannot be read: expected " + size + " bytes, found "

@@ -81,7 +81,7 @@ class ProcessClockTest {
     void doesNotCompareClocksThatWereReadFarApart() {
         // The thread is paused for an hour between reading the two clocks.
         long[] stopped = {0};
-        ProcessClock interrupted = new ProcessClock(new MachineTime() {
+        ProcessClock interrupted = new ProcessClock(new MachineClocks() {
             @Override
             public long wallMicros() {
                 return machine.wallMicros();

@@ -51,7 +51,7 @@ class LedgerAheadTest {
 
     /** Number of zeros after the last frame. */
     private long ahead(Ledger ledger) throws IOException {
-        return fileSystem.size(LedgerFixture.segment(ledger.survey().segments())) - end(ledger);
+        return fileSystem.size(LedgerFixture.segment(ledger.fileStats().segments())) - end(ledger);
     }
 
     @Test
@@ -107,7 +107,7 @@ class LedgerAheadTest {
                 ledger.sync();
                 assertTrue(ahead(ledger) + end(ledger) <= segmentSize);
             }
-            assertTrue(ledger.survey().segments() > 3);
+            assertTrue(ledger.fileStats().segments() > 3);
             fixture.check(ledger);
         }
     }

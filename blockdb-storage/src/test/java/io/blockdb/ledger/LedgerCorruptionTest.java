@@ -41,7 +41,7 @@ class LedgerCorruptionTest {
     /** Three segments with values of every kind: small ones with and without LZ4, framed, salted, empty, erased. Some frames are short. */
     private void write() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 3000)) {
-            while (ledger.survey().segments() < 3) {
+            while (ledger.fileStats().segments() < 3) {
                 List<BlockEntry> entries = new ArrayList<>(fixture.randomEntries(3));
                 entries.add(fixture.entry("large", 101 + random.nextInt(90), false, random.nextBoolean()));
                 entries.add(fixture.entry("salted", random.nextInt(50), true, false));
@@ -341,7 +341,7 @@ class LedgerCorruptionTest {
         byte[] content = fileSystem.content(FIRST);
         int bodyEnd;
         try (Ledger ledger = fixture.open(fileSystem, LedgerFixture.readOnly(), null)) {
-            ValuePlace first = ledger.blockAtHeight(0).valuePlace(0);
+            ValueLocation first = ledger.blockAtHeight(0).valuePlace(0);
             assertNotNull(first);
             bodyEnd = (int) first.offset();
         }

@@ -176,17 +176,17 @@ final class LedgerFixture {
     }
 
     /** Appends a block and remembers it. */
-    Ledger.Appended append(Ledger ledger, List<BlockEntry> entries) throws IOException {
+    Ledger.AppendResult append(Ledger ledger, List<BlockEntry> entries) throws IOException {
         return append(ledger, block(entries));
     }
 
     /** Appends a block without a consensus position, as an embedded database does. */
-    Ledger.Appended appendEmbedded(Ledger ledger, BlockEntry entry) throws IOException {
+    Ledger.AppendResult appendEmbedded(Ledger ledger, BlockEntry entry) throws IOException {
         return append(ledger, new Block(block(List.of(entry)).header, List.of(entry), Position.NONE));
     }
 
     /** Appends a block that gets a short frame, unless it begins a segment. */
-    Ledger.Appended appendShort(Ledger ledger) throws IOException {
+    Ledger.AppendResult appendShort(Ledger ledger) throws IOException {
         String key = "key" + random.nextInt(1000);
         return appendEmbedded(
                 ledger,
@@ -203,9 +203,9 @@ final class LedgerFixture {
         }
     }
 
-    private Ledger.Appended append(Ledger ledger, Block block) throws IOException {
+    private Ledger.AppendResult append(Ledger ledger, Block block) throws IOException {
         blocks.add(block);
-        Ledger.Appended appended = ledger.append(block.header, block.entries, block.position);
+        Ledger.AppendResult appended = ledger.append(block.header, block.entries, block.position);
         assertEquals(block.header.hash(), appended.hash());
         LedgerPoint head = ledger.head();
         assertNotNull(head);
@@ -293,7 +293,7 @@ final class LedgerFixture {
             BlockEntry entry = expected.entries.get(i);
             assertArrayEquals(entry.leaf(), found.leafBytes(i));
             assertSame(entry.value(), found.value(i));
-            ValuePlace place = found.valuePlace(i);
+            ValueLocation place = found.valuePlace(i);
             assertEquals(entry.isFramed(INLINE_VALUE_LIMIT), place != null);
             if (place != null) {
                 assertSame(entry.value(), ledger.value(place));

@@ -93,7 +93,7 @@ class LedgerGoldenTest {
         text.append("  leaf ").append(HEX.formatHex(block.leafBytes(index)));
         text.append("\n    value ").append(value.isErased() ? "erased" : "'" + HEX.formatHex(value.value()) + "'");
         text.append(" salt '").append(HEX.formatHex(value.salt())).append('\'');
-        ValuePlace place = block.valuePlace(index);
+        ValueLocation place = block.valuePlace(index);
         if (place != null) {
             text.append(" at ").append(place.offset());
             LedgerFixture.assertSame(value, ledger.value(place));

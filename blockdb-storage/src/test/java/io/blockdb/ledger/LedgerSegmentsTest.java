@@ -102,7 +102,7 @@ class LedgerSegmentsTest extends LedgerTail {
         }
         try (Ledger ledger = fixture.open(fileSystem, 1)) {
             fixture.append(ledger, 1);
-            assertEquals(2, ledger.survey().segments());
+            assertEquals(2, ledger.fileStats().segments());
         }
         expectTornQuietly();
     }

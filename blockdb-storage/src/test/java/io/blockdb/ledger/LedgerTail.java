@@ -30,7 +30,7 @@ abstract class LedgerTail {
     final Random random = Seed.random();
     LedgerFixture fixture = new LedgerFixture(random);
     MemoryFileSystem fileSystem = new MemoryFileSystem();
-    final List<Ledger.Appended> appended = new ArrayList<>();
+    final List<Ledger.AppendResult> appended = new ArrayList<>();
 
     @BeforeEach
     void createDirectories() throws IOException {

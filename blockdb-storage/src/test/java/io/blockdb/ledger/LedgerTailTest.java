@@ -80,9 +80,9 @@ class LedgerTailTest extends LedgerTail {
                 fixture.entry("a", 10, false, false),
                 fixture.entry("b", 5000, false, false),
                 fixture.entry("c", 3000, true, false));
-        ValuePlace place = null;
+        ValueLocation place = null;
         for (int entry = 1; entry <= 2; entry++) {
-            Ledger.Appended block = fixture.append(ledger, entries);
+            Ledger.AppendResult block = fixture.append(ledger, entries);
             place = ledger.appendedValuePlace(block, entry, entries.get(entry));
         }
         ledger.abandon();
@@ -112,7 +112,7 @@ class LedgerTailTest extends LedgerTail {
             }
             try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
                 assertNull(ledger.head());
-                assertEquals(0, ledger.survey().segments());
+                assertEquals(0, ledger.fileStats().segments());
                 assertFalse(fileSystem.exists(FIRST));
                 fixture.append(ledger, 3);
                 fixture.check(ledger);
@@ -197,7 +197,7 @@ class LedgerTailTest extends LedgerTail {
         try (Ledger ledger = fixture.open(whole, LedgerFixture.readOnly(), null)) {
             LedgerBlock block = ledger.blockAtHeight(1);
             for (int i = 0; i < block.entryCount(); i++) {
-                ValuePlace place = block.valuePlace(i);
+                ValueLocation place = block.valuePlace(i);
                 if (place != null
                         && place.saltLength() > 0
                         && at >= place.offset()

@@ -40,8 +40,8 @@ class LedgerTest {
     void anUnbornLedgerHasNoHeadAndLeavesNoFile() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 4096)) {
             assertNull(ledger.head());
-            assertEquals(0, ledger.survey().segments());
-            assertEquals(0, ledger.survey().bytes());
+            assertEquals(0, ledger.fileStats().segments());
+            assertEquals(0, ledger.fileStats().bytes());
             assertEquals(Ledger.GENESIS, ledger.pointAt(0));
             try (LedgerCursor cursor = ledger.blocksFrom(Ledger.GENESIS)) {
                 assertNull(cursor.next());
@@ -61,7 +61,7 @@ class LedgerTest {
                     assertEquals(fixture.blocks.size(), ledger.syncedBlocks());
                 }
             }
-            assertTrue(ledger.survey().segments() > 3);
+            assertTrue(ledger.fileStats().segments() > 3);
             fixture.check(ledger);
         }
         for (int i = 0; i < 3; i++) {
@@ -94,13 +94,13 @@ class LedgerTest {
                 fixture.append(ledger, List.of(fixture.entry("k", length, false, false)));
             }
             long bytes = 0;
-            for (long number = 1; number <= ledger.survey().segments(); number++) {
+            for (long number = 1; number <= ledger.fileStats().segments(); number++) {
                 long found = fileSystem.size(LedgerFixture.segment(number));
                 bytes += found;
                 boolean ofOneFrame = found > 5000 && found < 5600;
                 assertTrue(found <= size || ofOneFrame, number + " has " + found);
             }
-            assertEquals(bytes, ledger.survey().bytes());
+            assertEquals(bytes, ledger.fileStats().bytes());
             fixture.check(ledger);
         }
     }
@@ -131,10 +131,10 @@ class LedgerTest {
             List<BlockEntry> entries = new ArrayList<>(fixture.randomEntries(20));
             entries.add(fixture.entry("large", 3000, false, true));
             entries.add(fixture.entry("salted", 0, true, false));
-            Ledger.Appended appended = fixture.append(ledger, entries);
+            Ledger.AppendResult appended = fixture.append(ledger, entries);
             LedgerBlock block = ledger.blockAt(appended.place());
             for (int i = 0; i < entries.size(); i++) {
-                ValuePlace place = ledger.appendedValuePlace(appended, i, entries.get(i));
+                ValueLocation place = ledger.appendedValuePlace(appended, i, entries.get(i));
                 assertEquals(block.valuePlace(i), place);
                 if (place != null) {
                     LedgerFixture.assertSame(entries.get(i).value(), ledger.value(place));
@@ -171,7 +171,7 @@ class LedgerTest {
             assertThrows(IllegalArgumentException.class, () -> ledger.blockAtHeight(-1));
             assertThrows(IllegalArgumentException.class, () -> ledger.pointAt(4));
             assertThrows(IllegalArgumentException.class, () -> ledger.blockOfSequence(head.entries()));
-            assertThrows(IOException.class, () -> ledger.value(new ValuePlace(9, 96, 10, 0)));
+            assertThrows(IOException.class, () -> ledger.value(new ValueLocation(9, 96, 10, 0)));
         }
     }
 
@@ -271,7 +271,7 @@ class LedgerTest {
             int shrunk = ledger.blockAt(fixture.append(ledger, dull).place()).frameLength();
             int stored = ledger.blockAt(fixture.append(ledger, noise).place()).frameLength();
             assertTrue(stored - shrunk > 4000, shrunk + " and " + stored);
-            Ledger.Appended large = fixture.append(ledger, List.of(fixture.entry("large", 100_000, true, true)));
+            Ledger.AppendResult large = fixture.append(ledger, List.of(fixture.entry("large", 100_000, true, true)));
             assertTrue(ledger.blockAt(large.place()).frameLength() < 2000);
             fixture.check(ledger);
         }

@@ -26,9 +26,9 @@ class MappedValuesTest {
         this.fileSystem = LedgerFixture.newFileSystem();
     }
 
-    private ValuePlace append(Ledger ledger, BlockEntry entry) throws IOException {
+    private ValueLocation append(Ledger ledger, BlockEntry entry) throws IOException {
         fixture.append(ledger, List.of(entry));
-        ValuePlace place = ledger.blockAtHeight(fixture.blocks.size() - 1).valuePlace(0);
+        ValueLocation place = ledger.blockAtHeight(fixture.blocks.size() - 1).valuePlace(0);
         if (place == null) {
             throw new AssertionError("the value is not framed");
         }
@@ -41,8 +41,8 @@ class MappedValuesTest {
             int before = 0;
             for (int i = 0; i < READS; i++) {
                 BlockEntry entry = fixture.entry("k" + i, 200 + i, i % 2 == 0, i % 3 == 0);
-                ValuePlace place = append(ledger, entry);
-                ValuePlace first = ledger.blockAtHeight(0).valuePlace(0);
+                ValueLocation place = append(ledger, entry);
+                ValueLocation first = ledger.blockAtHeight(0).valuePlace(0);
                 for (int again = 0; again < 20; again++) {
                     LedgerFixture.assertSame(entry.value(), ledger.value(place));
                     LedgerFixture.assertSame(
@@ -50,7 +50,7 @@ class MappedValuesTest {
                 }
                 before = i == 0 ? fileSystem.openFiles() : before;
             }
-            assertTrue(ledger.survey().segments() > 2);
+            assertTrue(ledger.fileStats().segments() > 2);
             assertTrue(fileSystem.openFiles() > before, "no segment was mapped");
             fixture.check(ledger);
         }
@@ -62,12 +62,12 @@ class MappedValuesTest {
         fileSystem.setCacheBytesMax(100 << 10);
         try (Ledger ledger = fixture.open(fileSystem, 40 << 10)) {
             BlockEntry entry = fixture.entry("k", 1000, false, false);
-            ValuePlace early = append(ledger, entry);
+            ValueLocation early = append(ledger, entry);
             append(ledger, fixture.entry("next", 2000, false, false));
             assertTrue(isMappedAfterReads(ledger, early));
 
-            ValuePlace late = early;
-            while (ledger.survey().segments() < 5) {
+            ValueLocation late = early;
+            while (ledger.fileStats().segments() < 5) {
                 late = append(ledger, fixture.entry("more", 3000, false, false));
             }
             append(ledger, fixture.entry("last", 3000, false, false));
@@ -78,10 +78,10 @@ class MappedValuesTest {
         fileSystem.assertNoOpenFiles();
     }
 
-    private static boolean isMappedAfterReads(Ledger ledger, ValuePlace place) throws IOException {
+    private static boolean isMappedAfterReads(Ledger ledger, ValueLocation place) throws IOException {
         ValueBatch batch = ledger.valueBatch();
         for (int i = 0; i < READS; i++) {
-            batch.read(new ValuePlace[] {place}, 1);
+            batch.read(new ValueLocation[] {place}, 1);
         }
         return batch.reaches(place) && batch.take() != null;
     }
@@ -90,7 +90,7 @@ class MappedValuesTest {
     void damageIsFoundInAMapToo() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
             BlockEntry entry = fixture.entry("k", 1000, false, false);
-            ValuePlace place = append(ledger, entry);
+            ValueLocation place = append(ledger, entry);
             append(ledger, fixture.entry("last", 2000, false, false));
             for (int i = 0; i < READS; i++) {
                 LedgerFixture.assertSame(entry.value(), ledger.value(place));
@@ -106,7 +106,7 @@ class MappedValuesTest {
         try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
             BlockEntry plain = fixture.entry("plain", 1000, false, false);
             BlockEntry dull = fixture.entry("dull", 900, false, true);
-            ValuePlace[] places = {append(ledger, dull), append(ledger, plain), null};
+            ValueLocation[] places = {append(ledger, dull), append(ledger, plain), null};
             ValueBatch batch = ledger.valueBatch();
             for (int i = 0; i < READS; i++) {
                 batch.read(places, 2);
@@ -132,7 +132,7 @@ class MappedValuesTest {
     void readsWorkIfMappingFails() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
             BlockEntry entry = fixture.entry("k", 3000, false, true);
-            ValuePlace place = append(ledger, entry);
+            ValueLocation place = append(ledger, entry);
             append(ledger, fixture.entry("next", 3000, false, false));
             fileSystem.failWhen((operation, path, number) -> operation == MemoryFileSystem.Operation.MAP);
             for (int i = 0; i < READS; i++) {
@@ -146,7 +146,7 @@ class MappedValuesTest {
     void evictedPageIsReadWithASystemCall() throws IOException {
         try (Ledger ledger = fixture.open(fileSystem, 1 << 20)) {
             BlockEntry entry = fixture.entry("k", 3000, false, true);
-            ValuePlace place = append(ledger, entry);
+            ValueLocation place = append(ledger, entry);
             append(ledger, fixture.entry("next", 3000, false, false));
             for (int i = 0; i < READS; i++) {
                 LedgerFixture.assertSame(entry.value(), ledger.value(place));

@@ -93,7 +93,7 @@ class ReplayAfterCrashTest {
         MemoryFileSystem disk = written(BLOCKS).processCrashClone();
         Ledger whole = openForReplay(disk);
         LedgerPoint end = whole.head();
-        ValuePlace place = Objects.requireNonNull(whole.blockAtHeight(8).valuePlace(0));
+        ValueLocation place = Objects.requireNonNull(whole.blockAtHeight(8).valuePlace(0));
         fixture.check(whole);
         whole.abandon();
         disk.corrupt(LedgerFixture.segment(1), place.offset() + 100, 1);

@@ -121,7 +121,7 @@ class ShortFrameTest {
             fixture.append(ledger, 1);
             for (BlockEntry entry :
                     Stream.concat(fitting.stream(), others.stream()).toList()) {
-                Ledger.Appended appended = fixture.appendEmbedded(ledger, entry);
+                Ledger.AppendResult appended = fixture.appendEmbedded(ledger, entry);
                 LedgerBlock block = ledger.blockAtHeight(appended.header().height());
                 assertEquals(fitting.contains(entry), block.frameLength() < block.array().length);
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class DeadlockTest {
     private static final TableName TABLE = TableName.of("accounts");
 
-    private final Locks locks = new Locks(100, 1000);
+    private final LockTable locks = new LockTable(100, 1000);
     private final LockOwner old = locks.begin(1, "old");
     private final LockOwner middle = locks.begin(2, "middle");
     private final LockOwner young = locks.begin(3, "young");

@@ -60,7 +60,7 @@ final class LockModel {
     }
 
     /** Asks for a lock on keys without gaps. */
-    static LockWait lock(Locks locks, LockOwner owner, int keys, boolean exclusive) {
+    static LockWait lock(LockTable locks, LockOwner owner, int keys, boolean exclusive) {
         LockMode mode = exclusive ? LockMode.EXCLUSIVE : LockMode.SHARED;
         int from = Integer.numberOfTrailingZeros(keys);
         int to = Integer.SIZE - Integer.numberOfLeadingZeros(keys);

@@ -24,7 +24,7 @@ final class LocksConcurrencyTest {
     private static final int THREADS = 8;
     private static final int TRANSFERS = 1000;
 
-    private final Locks locks = new Locks(100, 10_000);
+    private final LockTable locks = new LockTable(100, 10_000);
     /** Not volatile on purpose: a thread sees the changes of others because it got the lock after them. */
     private final long[] balances = new long[ACCOUNTS];
 

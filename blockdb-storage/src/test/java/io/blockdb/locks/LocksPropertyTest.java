@@ -19,7 +19,7 @@ final class LocksPropertyTest {
     private static final int OWNERS = 5;
 
     private final Random random = Seed.random();
-    private Locks locks = new Locks(1000, 1000);
+    private LockTable locks = new LockTable(1000, 1000);
     private LockModel model = new LockModel();
     private final List<LockOwner> owners = new ArrayList<>();
     private int begun;
@@ -27,7 +27,7 @@ final class LocksPropertyTest {
     private int avoidable;
 
     private void reset() {
-        locks = new Locks(1000, 1000);
+        locks = new LockTable(1000, 1000);
         model = new LockModel();
         owners.clear();
         begun = 0;

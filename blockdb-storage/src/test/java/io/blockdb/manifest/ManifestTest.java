@@ -43,7 +43,7 @@ final class ManifestTest {
         }
     }
 
-    private static void assertVersion(Version expected, Version found) {
+    private static void assertVersion(IndexVersion expected, IndexVersion found) {
         assertNotNull(found);
         assertEquals(expected.number(), found.number());
         assertEquals(expected.files(), found.files());
@@ -57,7 +57,7 @@ final class ManifestTest {
     void readsBackWhatItWrote() throws IOException {
         MemoryFileSystem files = fileSystem();
         assertNull(Manifest.read(files, INDEX));
-        Version version = Version.empty();
+        IndexVersion version = IndexVersion.empty();
         for (int i = 1; i <= 20; i++) {
             Manifest.write(files, INDEX, version);
             assertVersion(version, Manifest.read(files, INDEX));
@@ -130,8 +130,8 @@ final class ManifestTest {
 
     @Test
     void aCrashAnywhereLeavesTheOldOrTheNewVersion() throws IOException {
-        Version old = Versions.golden();
-        Version edited = old.afterFlush(List.of(file(21, 0, "a", "b", 1000, 1009)), LEDGER, point(43));
+        IndexVersion old = Versions.golden();
+        IndexVersion edited = old.afterFlush(List.of(file(21, 0, "a", "b", 1000, 1009)), LEDGER, point(43));
         for (boolean leftover : new boolean[] {false, true}) {
             long mutations = crashAt(Long.MAX_VALUE, old, edited, leftover, UnsyncedPolicy.DROP_ALL);
             assertTrue(mutations >= 5, "create, write, sync, rename, sync: " + mutations);
@@ -144,7 +144,7 @@ final class ManifestTest {
     }
 
     /** Returns how many mutating operations the edit took. */
-    private static long crashAt(long n, Version old, Version edited, boolean leftover, UnsyncedPolicy policy)
+    private static long crashAt(long n, IndexVersion old, IndexVersion edited, boolean leftover, UnsyncedPolicy policy)
             throws IOException {
         Random random = Seed.random();
         MemoryFileSystem files = fileSystem();
@@ -163,7 +163,7 @@ final class ManifestTest {
         files.assertNoOpenFiles();
         for (int i = 0; i < (policy == UnsyncedPolicy.DROP_RANDOM ? 10 : 1); i++) {
             MemoryFileSystem after = files.crashClone(policy, random);
-            Version found = Manifest.read(after, INDEX);
+            IndexVersion found = Manifest.read(after, INDEX);
             assertNotNull(found);
             boolean isNew = found.number() == edited.number();
             assertTrue(isNew || n < Long.MAX_VALUE, "an edit that returned is safe");
@@ -176,8 +176,8 @@ final class ManifestTest {
 
     @Test
     void aFailureAnywhereIsReportedAndLeavesTheOldOrTheNewVersion() throws IOException {
-        Version old = Versions.golden();
-        Version edited = old.givenUp();
+        IndexVersion old = Versions.golden();
+        IndexVersion edited = old.givenUp();
         for (long n = 1; n <= 6; n++) {
             MemoryFileSystem files = fileSystem();
             Manifest.write(files, INDEX, old);
@@ -185,7 +185,7 @@ final class ManifestTest {
             assertThrows(IOException.class, () -> Manifest.write(files, INDEX, edited), "operation " + n);
             files.clearFaults();
             files.assertNoOpenFiles();
-            Version found = Manifest.read(files, INDEX);
+            IndexVersion found = Manifest.read(files, INDEX);
             assertNotNull(found);
             assertVersion(found.number() == edited.number() ? edited : old, found);
         }

@@ -39,8 +39,8 @@ final class Versions {
     }
 
     /** The content of the golden file. Never changed. */
-    static Version golden() {
-        return new Version(
+    static IndexVersion golden() {
+        return new IndexVersion(
                 7,
                 List.of(
                         file(12, 0, "_format\0", "default\0zebra", 700, 999),

@@ -145,7 +145,7 @@ class MemtableOracleTest {
         return ByteBuffer.allocate(12).putInt(8, number).array();
     }
 
-    private record Put(TableName table, byte[] key) implements Keyed {}
+    private record Put(TableName table, byte[] key) implements KeyedEntry {}
 
     private void insertList(byte[] alphabet, int count) {
         List<Put> puts = new ArrayList<>();

@@ -21,7 +21,7 @@ final class PageCacheTest {
     @Test
     void keepsByFileAndOffset() {
         PageCache cache = new PageCache(100_000);
-        Page page = page(1, 24, 100);
+        SstablePage page = page(1, 24, 100);
         assertNull(cache.get(1, 24));
         assertSame(page, put(cache, page));
         assertSame(page, cache.get(1, 24));
@@ -50,11 +50,11 @@ final class PageCacheTest {
     @Test
     void evictedPageDoesNotKeepOthersInMemory() {
         PageCache cache = new PageCache(10_000);
-        List<Page> all = new ArrayList<>();
+        List<SstablePage> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             all.add(put(cache, page(1, i, 500)));
         }
-        for (Page page : all) {
+        for (SstablePage page : all) {
             if (cache.get(1, page.offset) == null) {
                 assertSame(page, page.before, "a cursor that is at this page holds others");
                 assertSame(page, page.behind, "a cursor that is at this page holds others");
@@ -66,10 +66,10 @@ final class PageCacheTest {
     @Test
     void doesNotKeepTooLargePages() {
         PageCache cache = new PageCache(1000);
-        Page large = page(1, 1, 1000);
+        SstablePage large = page(1, 1, 1000);
         assertSame(large, put(cache, large));
         assertNull(cache.get(1, 1));
-        Page none = page(1, 1, 0);
+        SstablePage none = page(1, 1, 0);
         assertSame(none, put(new PageCache(0), none));
         assertEquals(0, cache.bytes());
     }
@@ -119,7 +119,7 @@ final class PageCacheTest {
     @Test
     void onlyCachedPagesHaveAShortcut() {
         PageCache cache = new PageCache(10_000);
-        Page[] shortcuts = new Page[100];
+        SstablePage[] shortcuts = new SstablePage[100];
         for (int i = 0; i < shortcuts.length; i++) {
             cache.put(page(1, i, 500), shortcuts, i);
         }
@@ -128,32 +128,32 @@ final class PageCacheTest {
         }
         assertNull(shortcuts[0]);
 
-        Page[] reopened = new Page[1];
+        SstablePage[] reopened = new SstablePage[1];
         assertSame(shortcuts[99], cache.put(page(1, 99, 500), reopened, 0));
         assertNotNull(reopened[0]);
         cache.evict(1);
-        assertArrayEquals(new Page[100], shortcuts);
+        assertArrayEquals(new SstablePage[100], shortcuts);
         assertNull(reopened[0]);
     }
 
-    private static Page put(PageCache cache, Page page) {
-        return cache.put(page, new Page[1], 0);
+    private static SstablePage put(PageCache cache, SstablePage page) {
+        return cache.put(page, new SstablePage[1], 0);
     }
 
-    private static Page page(long fileNumber, long offset, int length) {
-        return Page.ofFilter(fileNumber, offset, new byte[length]);
+    private static SstablePage page(long fileNumber, long offset, int length) {
+        return SstablePage.ofFilter(fileNumber, offset, new byte[length]);
     }
 
     private static void hammer(PageCache cache, Random random) {
         for (int i = 0; i < 100_000; i++) {
             int file = random.nextInt(5);
             int offset = random.nextInt(100);
-            Page page = cache.get(file, offset);
+            SstablePage page = cache.get(file, offset);
             if (page == null) {
                 byte[] made = new byte[100 + random.nextInt(400)];
                 made[0] = (byte) file;
                 made[1] = (byte) offset;
-                page = put(cache, Page.ofFilter(file, offset, made));
+                page = put(cache, SstablePage.ofFilter(file, offset, made));
             }
             assertEquals(file, page.bytes()[0]);
             assertEquals(offset, page.bytes()[1]);

@@ -216,7 +216,7 @@ final class SstableCorruptionTest {
     private byte[] handMade(byte[] key, int wrong) throws IOException {
         Path path = Path.of("/made.sst");
         try (WritableFile file = files.create(path)) {
-            FrameWriter frames = new FrameWriter(file, 5);
+            SstableFrameWriter frames = new SstableFrameWriter(file, 5);
             frames.append(SstableMetadata.header(5));
             ByteWriter page = new ByteWriter(64);
             page.varint(0).varint(1).varint(0).varint(9).bytes(key);

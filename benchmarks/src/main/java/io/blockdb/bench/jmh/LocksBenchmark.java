@@ -3,8 +3,8 @@ package io.blockdb.bench.jmh;
 import io.blockdb.base.TableName;
 import io.blockdb.locks.LockMode;
 import io.blockdb.locks.LockOwner;
+import io.blockdb.locks.LockTable;
 import io.blockdb.locks.LockTarget;
-import io.blockdb.locks.Locks;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -35,7 +35,7 @@ public class LocksBenchmark {
     public int others;
 
     private final ConcurrentHashMap<LockTarget, Object> map = new ConcurrentHashMap<>();
-    private final Locks locks = new Locks(Integer.MAX_VALUE, Integer.MAX_VALUE);
+    private final LockTable locks = new LockTable(Integer.MAX_VALUE, Integer.MAX_VALUE);
     private final TableName table = TableName.of("bench");
     private byte[][] keys = {};
     private int next;

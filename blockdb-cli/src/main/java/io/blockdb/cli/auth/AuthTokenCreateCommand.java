@@ -61,7 +61,7 @@ final class AuthTokenCreateCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         long seconds = expires == null ? 0 : TimeToLive.parse(expires);
-        Accounts.Issued issued = database().signing(db -> {
+        Accounts.IssuedToken issued = database().signing(db -> {
             Accounts accounts = db.accounts();
             return accounts.createToken(principal.in(accounts).id(), label, seconds);
         });

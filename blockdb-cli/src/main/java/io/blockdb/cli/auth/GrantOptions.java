@@ -3,7 +3,7 @@ package io.blockdb.cli.auth;
 import io.blockdb.access.Grant;
 import io.blockdb.access.Role;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.frame.Attached;
+import io.blockdb.cli.frame.AttachedValueCheck;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
@@ -35,7 +35,7 @@ final class GrantOptions {
     @Option(
             names = {"-t", "--table"},
             paramLabel = TableOption.LABEL,
-            preprocessor = Attached.class,
+            preprocessor = AttachedValueCheck.class,
             description = "The table that the role is for; default: all. Only for readers and writers.")
     private @Nullable String table;
 

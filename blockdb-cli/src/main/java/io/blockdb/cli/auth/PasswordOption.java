@@ -1,6 +1,6 @@
 package io.blockdb.cli.auth;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.Console;
@@ -24,7 +24,7 @@ final class PasswordOption {
      *
      * @throws UsageException if there is none, or it is not a line of text
      */
-    char[] read(Session session) throws IOException {
+    char[] read(CliSession session) throws IOException {
         if (file != null) {
             try (InputStream in = new FileInputStream(file.toString())) {
                 return line(in, "the content of " + file);

@@ -11,7 +11,7 @@ import io.blockdb.cli.proofs.SigningSource;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.DatabaseInUseException;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -104,7 +104,7 @@ public final class BackupCommand extends BaseCommand {
         if (named == null) {
             throw new UsageException("DIR is missing");
         }
-        if (BackupPlace.of(spec(), named).isUrl()) {
+        if (BackupLocation.of(spec(), named).isUrl()) {
             throw new UsageException("'backup' writes to a directory. For a bucket, set [backup] url of the server");
         }
         directory = named;
@@ -130,7 +130,7 @@ public final class BackupCommand extends BaseCommand {
         if (report.erasedKept() > 0) {
             messages()
                     .note("erased after they were copied, but still in the files of the backup: "
-                            + Counts.format(report.erasedKept(), "value")
+                            + CountFormat.format(report.erasedKept(), "value")
                             + ". They cannot be read from the backup, and 'restore' leaves them out. A backup to an"
                             + " empty directory does not contain them");
         }
@@ -171,22 +171,22 @@ public final class BackupCommand extends BaseCommand {
         }
         out().line("Backed up %s with %s to %s"
                 .formatted(
-                        Counts.format(report.blocks(), "block"),
-                        Counts.format(report.entries(), "entry"),
+                        CountFormat.format(report.blocks(), "block"),
+                        CountFormat.format(report.entries(), "entry"),
                         Text.printable(directory.toString())));
         out().line("  %s copied (%s), %s linked, %s kept"
                 .formatted(
-                        Counts.format(report.filesCopied(), "file"),
+                        CountFormat.format(report.filesCopied(), "file"),
                         Sizes.format(report.bytesCopied()),
-                        Counts.format(report.filesLinked()),
-                        Counts.format(report.filesKept())));
+                        CountFormat.format(report.filesLinked()),
+                        CountFormat.format(report.filesKept())));
         if (!report.shards().isEmpty()) {
             printShards(report);
         } else if (report.checkpointSize() > 0) {
             out().line("  Its checkpoint covers %s of %s; %s"
                     .formatted(
-                            Counts.format(report.checkpointSize()),
-                            Counts.format(report.blocks(), "block"),
+                            CountFormat.format(report.checkpointSize()),
+                            CountFormat.format(report.blocks(), "block"),
                             report.withKeys() ? "the private keys are included" : "private keys are not included"));
         }
     }
@@ -199,8 +199,8 @@ public final class BackupCommand extends BaseCommand {
                     .formatted(
                             shard,
                             one.ledgerId(),
-                            Counts.format(one.blocks(), "block"),
-                            Counts.format(one.checkpointSize())));
+                            CountFormat.format(one.blocks(), "block"),
+                            CountFormat.format(one.checkpointSize())));
         }
     }
 

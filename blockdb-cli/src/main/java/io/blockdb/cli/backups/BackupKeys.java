@@ -3,7 +3,7 @@ package io.blockdb.cli.backups;
 import io.blockdb.cli.proofs.TrustedKeys;
 import io.blockdb.db.RestoreReport;
 import io.blockdb.proof.CheckpointVerifier;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -78,7 +78,7 @@ final class BackupKeys {
         }
         if (report.checkpointSize() > 0 && report.checkpointSize() < report.blocks()) {
             notes.add("the newest %s are not covered by the checkpoint"
-                    .formatted(Counts.format(report.blocks() - report.checkpointSize(), "block")));
+                    .formatted(CountFormat.format(report.blocks() - report.checkpointSize(), "block")));
         }
         return notes;
     }

@@ -11,7 +11,7 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.db.BucketReport;
 import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.RestoreReport;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -69,7 +69,7 @@ final class BackupVerifyCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        BackupPlace place = BackupPlace.of(spec(), backup);
+        BackupLocation place = BackupLocation.of(spec(), backup);
         if (place.isCopy()) {
             throw new UsageException(
                     Text.printable(place.text()) + " is a copy of a database, not a continuous backup; check it"
@@ -78,7 +78,7 @@ final class BackupVerifyCommand extends BaseCommand {
         Bucket bucket = place.bucket(session());
         BucketReport report;
         try (ProgressBar bar = new ProgressBar(session(), "Verifying")) {
-            report = ContinuousBackup.verify(bucket, keys.verifiers(), BackupPlace.progress(bar));
+            report = ContinuousBackup.verify(bucket, keys.verifiers(), BackupLocation.progress(bar));
         }
         if (format == OutputFormat.JSON) {
             printJson(bucket, report);
@@ -102,9 +102,9 @@ final class BackupVerifyCommand extends BaseCommand {
             out().line("  Ledger %s: %s with %s, %s signed"
                     .formatted(
                             ledger.ledgerId(),
-                            Counts.format(ledger.blocks(), "block"),
-                            Counts.format(ledger.entries(), "entry"),
-                            Counts.format(ledger.checkpointSize())));
+                            CountFormat.format(ledger.blocks(), "block"),
+                            CountFormat.format(ledger.entries(), "entry"),
+                            CountFormat.format(ledger.checkpointSize())));
         }
     }
 

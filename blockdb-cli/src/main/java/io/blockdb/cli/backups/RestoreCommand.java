@@ -13,7 +13,7 @@ import io.blockdb.db.ContinuousBackup;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.Restore;
 import io.blockdb.db.RestoreReport;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -75,7 +75,7 @@ public final class RestoreCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT|TIME",
-            converter = AtOption.Text.class,
+            converter = AtOption.Converter.class,
             description = "Restore a continuous backup only up to this block or time. With shards, give a time.")
     private @Nullable AtOption at;
 
@@ -94,7 +94,7 @@ public final class RestoreCommand extends BaseCommand {
         if (session().shared() != null) {
             throw new UsageException("the session has a database open: leave the session to restore another one");
         }
-        BackupPlace place = BackupPlace.of(spec(), backup);
+        BackupLocation place = BackupLocation.of(spec(), backup);
         Path directory = root().directory();
         if (place.isContinuous(session())) {
             restoreContinuous(place, directory, format);
@@ -127,7 +127,7 @@ public final class RestoreCommand extends BaseCommand {
         }
     }
 
-    private void restoreContinuous(BackupPlace place, Path directory, OutputFormat format) throws IOException {
+    private void restoreContinuous(BackupLocation place, Path directory, OutputFormat format) throws IOException {
         AtOption until = at;
         if (until != null && until.cut() != null) {
             throw new UsageException("--at: a restore takes no cut; give a time");
@@ -144,18 +144,18 @@ public final class RestoreCommand extends BaseCommand {
                     keys.verifiers(),
                     until == null || until.isTime() ? null : until.moment(),
                     until != null && until.isTime() ? until.moment() : null,
-                    BackupPlace.progress(bar));
+                    BackupLocation.progress(bar));
         }
         print(report.ledgers(), directory, format, report);
         if (report.laterErasures() > 0) {
             messages()
                     .note("values that were erased later stay erased: new blocks at the end repeat "
-                            + Counts.format(report.laterErasures(), "erasure"));
+                            + CountFormat.format(report.laterErasures(), "erasure"));
         }
         String newest = "the newest restored block is of " + TimeText.of(report.time());
         if (report.blocksLeftOut() > 0) {
             messages()
-                    .note(newest + ", and the backup has " + Counts.format(report.blocksLeftOut(), "later block")
+                    .note(newest + ", and the backup has " + CountFormat.format(report.blocksLeftOut(), "later block")
                             + ". So the database is read-only. To write to it, which forks the ledger, delete "
                             + Text.printable(directory.resolve("PAST").toString()));
         } else {
@@ -231,13 +231,13 @@ public final class RestoreCommand extends BaseCommand {
     private void print(RestoreReport report, Path directory) throws IOException {
         out().line("Restored %s with %s to %s"
                 .formatted(
-                        Counts.format(report.blocks(), "block"),
-                        Counts.format(report.entries(), "entry"),
+                        CountFormat.format(report.blocks(), "block"),
+                        CountFormat.format(report.entries(), "entry"),
                         Text.printable(directory.toString())));
         if (report.checkpointSize() > 0) {
             out().line("  All values and hashes are correct; the root of %s matches the checkpoint, signed by %s"
                     .formatted(
-                            Counts.format(report.checkpointSize(), "block"),
+                            CountFormat.format(report.checkpointSize(), "block"),
                             report.trusted() ? "a key that you gave" : "a key that the backup lists"));
         } else {
             out().line("  All values and hashes are correct");
@@ -247,7 +247,7 @@ public final class RestoreCommand extends BaseCommand {
                     .formatted(
                             report.valuesErased() == 1
                                     ? "1 erased value is"
-                                    : Counts.format(report.valuesErased(), "erased value") + " are"));
+                                    : CountFormat.format(report.valuesErased(), "erased value") + " are"));
         }
     }
 }

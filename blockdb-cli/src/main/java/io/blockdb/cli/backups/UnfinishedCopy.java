@@ -1,6 +1,6 @@
 package io.blockdb.cli.backups;
 
-import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.BackupRefusedException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,7 +14,7 @@ final class UnfinishedCopy {
     private UnfinishedCopy() {}
 
     /** Prints a note if the directory holds an incomplete copy that another run can complete. */
-    static void report(IOException failure, Path directory, Messages messages) {
+    static void report(IOException failure, Path directory, ErrorOutput messages) {
         if (!(failure instanceof BackupRefusedException) && Files.exists(directory.resolve(MARK))) {
             messages.note("the copy in " + directory + " is not complete; run the command again to continue it");
         }

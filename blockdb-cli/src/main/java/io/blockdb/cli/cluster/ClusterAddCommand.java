@@ -1,7 +1,7 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.client.wire.AdminCalls;
 import io.blockdb.text.Text;
@@ -38,7 +38,8 @@ final class ClusterAddCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        RemoteSource.required(root(), "cluster add").ask(AdminCalls.addMember(node, address, raftAddress));
+        RemoteDatabaseProvider.required(root(), "cluster add")
+                .execute(AdminCalls.addMember(node, address, raftAddress));
         out().line(Text.printable(node) + " is a member of the cluster");
         return ExitCode.DONE;
     }

@@ -1,13 +1,13 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
@@ -52,7 +52,7 @@ final class ClusterBalanceCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        RemoteDatabase server = RemoteSource.required(root(), "cluster balance");
+        RemoteDatabase server = RemoteDatabaseProvider.required(root(), "cluster balance");
         List<Map<?, ?>> moves = moves(server);
         String told = "";
         while (!plan && !moves.isEmpty()) {
@@ -69,7 +69,7 @@ final class ClusterBalanceCommand extends BaseCommand {
     }
 
     private static List<Map<?, ?>> moves(RemoteDatabase server) throws IOException {
-        return ClusterStatusCommand.objects(server.tell("/cluster/balance"), MOVES.name());
+        return ClusterStatusCommand.objects(server.fetchReport("/cluster/balance"), MOVES.name());
     }
 
     private static String progress(List<Map<?, ?>> moves) {
@@ -78,7 +78,7 @@ final class ClusterBalanceCommand extends BaseCommand {
         Map<?, ?> next = possible.orElse(moves.get(0));
         return Text.printable("%s left; next: %s shard %s on %s%s"
                 .formatted(
-                        Counts.format(moves.size(), "step"),
+                        CountFormat.format(moves.size(), "step"),
                         next.get("action"),
                         next.get("shard"),
                         next.get("member"),

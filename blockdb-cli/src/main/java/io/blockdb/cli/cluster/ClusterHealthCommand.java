@@ -1,13 +1,13 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.remote.RemoteDatabase;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
@@ -43,8 +43,8 @@ final class ClusterHealthCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        RemoteDatabase server = RemoteSource.required(root(), "cluster health");
-        Map<String, Object> health = server.tell("/cluster/health");
+        RemoteDatabase server = RemoteDatabaseProvider.required(root(), "cluster health");
+        Map<String, Object> health = server.fetchReport("/cluster/health");
         boolean healthy = "healthy".equals(health.get("status"));
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
@@ -64,7 +64,7 @@ final class ClusterHealthCommand extends BaseCommand {
                                 losses.longValue() == 0
                                         ? "It cannot survive the loss of another member"
                                         : "It survives the loss of "
-                                                + Counts.format(losses.longValue(), "more member"));
+                                                + CountFormat.format(losses.longValue(), "more member"));
             }
         }
         return healthy ? ExitCode.DONE : ExitCode.NO;

@@ -2,11 +2,11 @@ package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.Map;
@@ -34,12 +34,12 @@ final class ClusterRemoveCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        RemoteDatabase server = RemoteSource.required(root(), "cluster remove");
+        RemoteDatabase server = RemoteDatabaseProvider.required(root(), "cluster remove");
         long told = 0;
         for (long left; (left = remove(server, told > 0)) > 0; told = left) {
             if (left != told) {
                 messages()
-                        .line("Keep " + Text.printable(node) + " running: " + Counts.format(left, "shard")
+                        .line("Keep " + Text.printable(node) + " running: " + CountFormat.format(left, "shard")
                                 + " must still move");
             }
             session().cancellation().pause(LOOK_NANOS);
@@ -56,7 +56,7 @@ final class ClusterRemoveCommand extends BaseCommand {
      */
     private long remove(RemoteDatabase server, boolean begun) throws IOException {
         try {
-            server.ask(AdminCalls.removeMember(node));
+            server.execute(AdminCalls.removeMember(node));
             return 0;
         } catch (NotAllowedException e) {
             throw e;
@@ -68,7 +68,7 @@ final class ClusterRemoveCommand extends BaseCommand {
             }
             long left = shards.needing(node);
             if (left == 0 && !begun && !node.equals(status.get("node_id"))) {
-                server.ask(AdminCalls.removeMember(
+                server.execute(AdminCalls.removeMember(
                         node)); // Either the last shard has just moved, or there never was such a member.
             }
             return left;
@@ -77,7 +77,7 @@ final class ClusterRemoveCommand extends BaseCommand {
 
     private static Map<?, ?> status(RemoteDatabase server, IOException refusal) throws IOException {
         try {
-            return server.tell("/cluster/status");
+            return server.fetchReport("/cluster/status");
         } catch (IOException e) {
             refusal.addSuppressed(e);
             throw refusal;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.cluster;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -63,8 +63,8 @@ final class ClusterStatusCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        RemoteDatabase server = RemoteSource.required(root(), "cluster status");
-        Map<String, Object> cluster = server.tell("/cluster/status");
+        RemoteDatabase server = RemoteDatabaseProvider.required(root(), "cluster status");
+        Map<String, Object> cluster = server.fetchReport("/cluster/status");
         if (format == OutputFormat.JSON) {
             List<Column> columns = new ArrayList<>(COLUMNS);
             if (cluster.containsKey("shards")) {

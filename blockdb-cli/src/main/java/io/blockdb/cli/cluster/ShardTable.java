@@ -1,6 +1,6 @@
 package io.blockdb.cli.cluster;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
@@ -49,7 +49,7 @@ final class ShardTable {
     }
 
     /** Prints a row for each shard, and then a line for each replica that takes no requests. */
-    void print(Session session) throws IOException {
+    void print(CliSession session) throws IOException {
         if (shards.isEmpty()) {
             return;
         }

@@ -3,8 +3,8 @@ package io.blockdb.cli.data;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.Commit;
@@ -15,11 +15,11 @@ import io.blockdb.rows.LineInput;
 import io.blockdb.rows.LineSource;
 import io.blockdb.rows.OperationLine;
 import io.blockdb.rows.OperationParser;
-import io.blockdb.text.Counts;
-import io.blockdb.text.Limits;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -92,7 +92,7 @@ public final class BatchCommand extends BaseCommand {
                         commit.existing());
             }
         } else {
-            out().line("Successfully committed " + Counts.format(operations.size(), "operation")
+            out().line("Successfully committed " + CountFormat.format(operations.size(), "operation")
                     + (commit.existing() ? " (already there)" : ""));
         }
         return ExitCode.DONE;
@@ -135,12 +135,12 @@ public final class BatchCommand extends BaseCommand {
     }
 
     private static void check(int count, long bytes) {
-        if (count > Limits.BATCH_OPERATIONS) {
-            throw new UsageException("a batch has at most " + Counts.format(Limits.BATCH_OPERATIONS)
+        if (count > WriteLimits.BATCH_OPERATIONS) {
+            throw new UsageException("a batch has at most " + CountFormat.format(WriteLimits.BATCH_OPERATIONS)
                     + " operations; 'import' has no limit");
         }
-        if (bytes > Limits.BATCH_BYTES) {
-            throw new UsageException("a batch has at most " + Sizes.format(Limits.BATCH_BYTES)
+        if (bytes > WriteLimits.BATCH_BYTES) {
+            throw new UsageException("a batch has at most " + Sizes.format(WriteLimits.BATCH_BYTES)
                     + " of keys and values; 'import' has no limit");
         }
     }
@@ -152,7 +152,7 @@ public final class BatchCommand extends BaseCommand {
             messages().error("line " + operation.line() + ": " + operation.complaint(e));
         }
         if (e.operations().isEmpty()) {
-            messages().error(Failure.text(e));
+            messages().error(ErrorReport.text(e));
         }
         messages().note("nothing was written");
         return ExitCode.NO;

@@ -6,13 +6,13 @@ import com.fasterxml.jackson.core.StreamWriteFeature;
 import io.blockdb.cli.output.Output;
 import io.blockdb.imports.ImportJson;
 import io.blockdb.imports.Importer;
-import io.blockdb.imports.ShownLines;
-import io.blockdb.imports.ShownLines.Outcome;
+import io.blockdb.imports.ReportLineSelector;
+import io.blockdb.imports.ReportLineSelector.Outcome;
 import io.blockdb.rows.ColumnType;
-import io.blockdb.rows.Layout;
+import io.blockdb.rows.DialectDetector;
+import io.blockdb.rows.ImportLayout;
 import io.blockdb.rows.OperationLine;
-import io.blockdb.rows.TableSearch;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.util.List;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class DryRunReport {
     private final Output out;
     private final @Nullable JsonGenerator json;
-    private final ShownLines lines = new ShownLines(this::print);
+    private final ReportLineSelector lines = new ReportLineSelector(this::print);
 
     DryRunReport(Output out, boolean asJson) throws IOException {
         this.out = out;
@@ -41,7 +41,7 @@ final class DryRunReport {
     }
 
     /** Prints how the file is read. */
-    void begin(Layout layout) throws IOException {
+    void begin(ImportLayout layout) throws IOException {
         if (json == null) {
             beginText(layout);
         } else {
@@ -54,10 +54,10 @@ final class DryRunReport {
         lines.flush();
     }
 
-    private void beginText(Layout layout) throws IOException {
+    private void beginText(ImportLayout layout) throws IOException {
         out.line("Format:     " + layout.format());
         out.line("Encoding:   " + layout.encoding().name());
-        TableSearch.Table table = layout.table();
+        DialectDetector.Table table = layout.table();
         if (table != null) {
             StringJoiner names = new StringJoiner(", ");
             layout.columns()
@@ -107,7 +107,7 @@ final class DryRunReport {
             out.line("Dry run, nothing was written. The import would %s: %s"
                     .formatted(
                             stoppedAt == 0
-                                    ? "read " + Counts.format(importer.lines(), "line")
+                                    ? "read " + CountFormat.format(importer.lines(), "line")
                                     : "stop at line " + stoppedAt,
                             importer.summary()));
             return;

@@ -4,7 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.cli.frame.AtOption;
-import io.blockdb.cli.frame.Attached;
+import io.blockdb.cli.frame.AttachedValueCheck;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.KeyRangeOptions;
 import io.blockdb.cli.frame.TableOption;
@@ -19,7 +19,7 @@ import io.blockdb.proof.Checkpoint;
 import io.blockdb.rows.DataFormat;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Moment;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -67,7 +67,7 @@ public final class ExportCommand extends BaseCommand {
     @Option(
             names = {"-t", "--table"},
             paramLabel = TableOption.LABEL,
-            preprocessor = Attached.class,
+            preprocessor = AttachedValueCheck.class,
             description = "Only this table; default: all.")
     private @Nullable String table;
 
@@ -77,7 +77,7 @@ public final class ExportCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = AtOption.Text.class,
+            converter = AtOption.Converter.class,
             description = "Export the tables as they were at this height, time, or cut of shards.")
     private @Nullable AtOption at;
 
@@ -94,7 +94,7 @@ public final class ExportCommand extends BaseCommand {
 
     @Option(
             names = {"-o", "--output"},
-            preprocessor = Attached.class,
+            preprocessor = AttachedValueCheck.class,
             paramLabel = "FILE",
             description = "The file; - is standard output (default). A name that ends in .gz is compressed.")
     private String file = "-";
@@ -158,7 +158,7 @@ public final class ExportCommand extends BaseCommand {
                     ProgressBar bar = new ProgressBar(session(), "Exporting", shown)) {
                 entries = db.exportProofs(checkpoint, target.out(), (done, total) -> {
                     if (shown && bar.due()) {
-                        bar.showWithTimeLeft(done, total, Counts.format(done, "block"));
+                        bar.showWithTimeLeft(done, total, CountFormat.format(done, "block"));
                     }
                 });
                 target.complete();
@@ -166,14 +166,14 @@ public final class ExportCommand extends BaseCommand {
             long behind = database.now().cut().height(0) + 1 - checkpoint.treeSize();
             if (behind > 0) {
                 messages()
-                        .note(Counts.format(behind, "block") + " left out because the checkpoint does not cover "
+                        .note(CountFormat.format(behind, "block") + " left out because the checkpoint does not cover "
                                 + (behind == 1 ? "it" : "them"));
             }
             if (!to.equals("-")) {
                 out().line("Exported %s of %s with their proofs to %s"
                         .formatted(
-                                Counts.format(entries, "entry"),
-                                Counts.format(checkpoint.treeSize(), "block"),
+                                CountFormat.format(entries, "entry"),
+                                CountFormat.format(checkpoint.treeSize(), "block"),
                                 Text.printable(to)));
             }
             return ExitCode.DONE;
@@ -202,16 +202,16 @@ public final class ExportCommand extends BaseCommand {
             messages()
                     .note("%s left out: the %s erased"
                             .formatted(
-                                    Counts.format(exporter.erased(), "key"),
+                                    CountFormat.format(exporter.erased(), "key"),
                                     exporter.erased() == 1 ? "value was" : "values were"));
         }
         Cut cut = snapshot.cut();
         if (!file.equals("-")) {
             out().line("Exported %s of %s as of %s to %s"
                     .formatted(
-                            Counts.format(exporter.rows(), "key"),
-                            Counts.format(exporter.tables(), "table"),
-                            cut.hasShards() ? "cut " + cut : "block " + Counts.format(cut.height(0)),
+                            CountFormat.format(exporter.rows(), "key"),
+                            CountFormat.format(exporter.tables(), "table"),
+                            cut.hasShards() ? "cut " + cut : "block " + CountFormat.format(cut.height(0)),
                             Text.printable(file)));
         } else if (cut.hasShards()) {
             messages().note("exported all shards as of cut " + cut);

@@ -6,7 +6,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.input.Utf8;
 import io.blockdb.rows.DataFormat;
 import io.blockdb.rows.TableLine;
-import io.blockdb.text.ByteText;
+import io.blockdb.text.OutputLineBuffer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,7 @@ public abstract sealed class ExportRows permits ExportRows.Lines, ExportRows.Del
     private final OutputStream out;
 
     /** The current row. */
-    final ByteText row = new ByteText();
+    final OutputLineBuffer row = new OutputLineBuffer();
 
     private ExportRows(OutputStream out) {
         this.out = out;

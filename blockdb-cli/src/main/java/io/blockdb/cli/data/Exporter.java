@@ -1,18 +1,18 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.LedgerSurvey;
+import io.blockdb.cli.database.LiveEntryScan;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.LedgerEntries;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
-import io.blockdb.text.Counts;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
+import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +71,7 @@ public final class Exporter {
         begin(infos);
         for (TableInfo info : infos) {
             byte[] name = ExportRows.utf8(info.name());
-            try (Entries entries = snapshot.scan(Scan.of(info.name(), range, Detail.VALUE))) {
+            try (ScanCursor entries = snapshot.scan(StoreScan.of(info.name(), range, EntryDetail.VALUE))) {
                 while (entries.next()) {
                     Revision revision = entries.entry().revision();
                     write(name, revision.key(), revision.value(), revision.expiresAt());
@@ -82,13 +82,13 @@ public final class Exporter {
 
     /** Reads the ledger. The entries are in the order in which they were written. */
     void fromLedger(BlockDb db) throws IOException {
-        LedgerSurvey survey = LedgerSurvey.of(db, snapshot.entries());
+        LiveEntryScan survey = LiveEntryScan.of(db, snapshot.entries());
         begin(survey.tables(only));
         try (LedgerEntries entries = db.ledgerEntries(snapshot.entries())) {
             while (entries.next()) {
                 if ((only == null || entries.table().equals(only))
                         && range.contains(entries.key())
-                        && survey.isStanding(entries)) {
+                        && survey.isLive(entries)) {
                     byte[] value = survey.isErased(entries) ? null : entries.value();
                     write(ExportRows.utf8(entries.table()), entries.key(), value, entries.expiresAt());
                 }
@@ -115,7 +115,7 @@ public final class Exporter {
         written++;
         bytes += key.length + value.length;
         if (bar != null && bar.due()) {
-            bar.show(bytes, 0, Counts.format(written, "key"));
+            bar.show(bytes, 0, CountFormat.format(written, "key"));
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.rows.LineSource;
 import io.blockdb.text.UsageException;
 import java.io.FileInputStream;
@@ -13,7 +13,7 @@ import java.nio.file.Path;
 final class FileArgument {
     private FileArgument() {}
 
-    static LineSource open(String file, Session session) throws IOException {
+    static LineSource open(String file, CliSession session) throws IOException {
         if (file.equals("-")) {
             if (session.shared() != null) {
                 throw new UsageException("a session reads its commands from standard input; name a file instead");

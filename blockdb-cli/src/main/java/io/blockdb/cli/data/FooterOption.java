@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 final class FooterOption {
     /** Keeps the parser from taking the name of the file for the number of rows. */
     @SuppressWarnings("JdkObsolete") // the parser passes a Stack
-    static final class OnlyNumbers implements IParameterPreprocessor {
+    static final class NumberPreprocessor implements IParameterPreprocessor {
         @Override
         public boolean preprocess(Stack<String> words, CommandSpec command, ArgSpec option, Map<String, Object> info) {
             boolean attached = "=".equals(info.get("separator"));
@@ -28,7 +28,7 @@ final class FooterOption {
             names = "--skip-footer",
             paramLabel = "ROWS",
             arity = "0..1",
-            preprocessor = OnlyNumbers.class,
+            preprocessor = NumberPreprocessor.class,
             description = "Leave out what looks like a total or a footer, or this many rows at the end.")
     private @Nullable String rows;
 

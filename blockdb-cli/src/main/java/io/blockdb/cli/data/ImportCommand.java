@@ -1,7 +1,7 @@
 package io.blockdb.cli.data;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.data.ImportJournal.Place;
+import io.blockdb.cli.data.ImportJournal.ResumePoint;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.database.TransactionDatabase;
@@ -9,27 +9,27 @@ import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.Cancellation;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.DurationText;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.output.TimeTaken;
 import io.blockdb.db.NoDatabaseException;
-import io.blockdb.imports.Batches;
 import io.blockdb.imports.DatabaseTarget;
+import io.blockdb.imports.DryRunTarget;
 import io.blockdb.imports.ImportBatch;
+import io.blockdb.imports.ImportBatcher;
+import io.blockdb.imports.ImportedRange;
 import io.blockdb.imports.Importer;
-import io.blockdb.imports.Rehearsal;
-import io.blockdb.imports.Written;
 import io.blockdb.rows.ImportedFile;
 import io.blockdb.rows.LineInput;
 import io.blockdb.rows.LineSource;
 import io.blockdb.rows.OperationInput;
 import io.blockdb.rows.OperationLine;
-import io.blockdb.text.Counts;
-import io.blockdb.text.Limits;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,10 +116,10 @@ public final class ImportCommand extends BaseCommand {
      *
      * @param written the entries that it wrote before it was interrupted
      */
-    private record Start(Place from, Written written) {}
+    private record Start(ResumePoint from, ImportedRange written) {}
 
     /** What to do with a put to a versioned table if its value is already the newest one. */
-    enum Unchanged {
+    enum UnchangedPolicy {
         WRITE,
         SKIP;
 
@@ -150,7 +150,7 @@ public final class ImportCommand extends BaseCommand {
             names = "--unchanged",
             paramLabel = "write|skip",
             description = "In versioned tables, write or skip a value that is already the newest; default: write.")
-    private Unchanged unchanged = Unchanged.WRITE;
+    private UnchangedPolicy unchanged = UnchangedPolicy.WRITE;
 
     @Option(
             names = "--batch-size",
@@ -168,7 +168,7 @@ public final class ImportCommand extends BaseCommand {
     @SuppressWarnings("NullAway.Init")
     private ImportedFile input;
 
-    private @Nullable Place resumedAt;
+    private @Nullable ResumePoint resumedAt;
 
     /** The database to write to. Set before the first line is read, unless a dry run finds none. */
     private @Nullable Database target;
@@ -181,8 +181,8 @@ public final class ImportCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        if (batchSize < 1 || batchSize > Limits.BATCH_OPERATIONS) {
-            throw new UsageException("--batch-size must be 1 to " + Counts.format(Limits.BATCH_OPERATIONS));
+        if (batchSize < 1 || batchSize > WriteLimits.BATCH_OPERATIONS) {
+            throw new UsageException("--batch-size must be 1 to " + CountFormat.format(WriteLimits.BATCH_OPERATIONS));
         }
         TableName name = table.toWrite();
         input = new ImportedFile(options.given(), LineInput.LINE_MAX);
@@ -240,7 +240,7 @@ public final class ImportCommand extends BaseCommand {
                     new DatabaseTarget(db, start.written),
                     journal == null ? null : journal.after(start.from),
                     strict,
-                    unchanged == Unchanged.SKIP,
+                    unchanged == UnchangedPolicy.SKIP,
                     progress);
             importer.continueAfter(start.from.failed(), start.from.firstFailed());
             try {
@@ -249,7 +249,7 @@ public final class ImportCommand extends BaseCommand {
                 bar.clear();
                 messages()
                         .note("stopped at line %s; what was imported before is kept: %s"
-                                .formatted(Counts.format(importer.linesEnded()), importer.summary()));
+                                .formatted(CountFormat.format(importer.linesEnded()), importer.summary()));
                 throw e;
             }
             progress.end();
@@ -264,19 +264,20 @@ public final class ImportCommand extends BaseCommand {
                 if (db instanceof TransactionDatabase) {
                     throw TransactionDatabase.refused();
                 }
-                return rehearse(db, start(db, operations, journal), source, operations);
+                return simulate(db, start(db, operations, journal), source, operations);
             });
         } catch (NoDatabaseException e) {
-            return rehearse(null, new Start(Place.start(0, ""), new Written.InLedger(0, -1)), source, operations);
+            return simulate(
+                    null, new Start(ResumePoint.start(0, ""), new ImportedRange.InLedger(0, -1)), source, operations);
         }
     }
 
-    private int rehearse(@Nullable Database db, Start start, LineSource source, OperationInput operations)
+    private int simulate(@Nullable Database db, Start start, LineSource source, OperationInput operations)
             throws IOException {
-        Rehearsal rehearsal =
-                new Rehearsal(db, start.written, Runtime.getRuntime().maxMemory() / HEAP_PARTS);
+        DryRunTarget rehearsal =
+                new DryRunTarget(db, start.written, Runtime.getRuntime().maxMemory() / HEAP_PARTS);
         DryRunReport report = new DryRunReport(out(), format() == OutputFormat.JSON);
-        Importer importer = new Importer(rehearsal, null, strict, unchanged == Unchanged.SKIP, report.listener());
+        Importer importer = new Importer(rehearsal, null, strict, unchanged == UnchangedPolicy.SKIP, report.listener());
         importer.continueAfter(start.from.failed(), start.from.firstFailed());
         report.begin(input.layout());
         long stoppedAt = 0;
@@ -294,26 +295,26 @@ public final class ImportCommand extends BaseCommand {
     private Start start(Database db, OperationInput operations, @Nullable ImportJournal journal) throws IOException {
         target = db;
         String types = ImportJournal.hashOfTypes(input.typeMeaning());
-        Written nothing = Written.nothing(db);
-        Place last = journal == null ? null : last(db, journal);
+        ImportedRange nothing = ImportedRange.nothing(db);
+        ResumePoint last = journal == null ? null : last(db, journal);
         boolean otherTypes = last != null && !last.types().equals(types);
         if (last != null && otherTypes && !restart && hasRecordsAfter(last)) {
             throw new UsageException(("this file was imported up to line %s with another --type, --decimal-comma or"
                             + " --date-format: continue with the options of that import, or read the whole file again"
                             + " with --restart")
-                    .formatted(Counts.format(last.lines())));
+                    .formatted(CountFormat.format(last.lines())));
         }
         if (journal == null || last == null || restart || otherTypes) {
-            return new Start(Place.start(ImportJournal.runAfter(last), types), nothing);
+            return new Start(ResumePoint.start(ImportJournal.runAfter(last), types), nothing);
         }
-        Written written = journal.written(db, last.run());
+        ImportedRange written = journal.written(db, last.run());
         operations.skipTo(last.offset(), last.lines());
         resumedAt = last;
         return new Start(last, written);
     }
 
     /** Whether an import that came up to this place is unfinished. */
-    private boolean hasRecordsAfter(Place place) throws IOException {
+    private boolean hasRecordsAfter(ResumePoint place) throws IOException {
         try (LineSource source = FileArgument.open(file, session());
                 OperationInput rest =
                         input.open(source, file, table.toWrite(), session().clock())) {
@@ -333,8 +334,8 @@ public final class ImportCommand extends BaseCommand {
 
     /** Hands all batches of the input to the importer. */
     private void feed(Importer importer, LineSource source, OperationInput operations) throws IOException {
-        try (ImportReader reader = new ImportReader(
-                new Batches(operations, source::bytesRead, session().clock(), batchSize, Limits.BATCH_BYTES))) {
+        try (ImportReader reader = new ImportReader(new ImportBatcher(
+                operations, source::bytesRead, session().clock(), batchSize, WriteLimits.BATCH_BYTES))) {
             ImportBatch batch = reader.take();
             for (; batch != null && batch.lines() == 0; batch = reader.take()) {
                 importer.write(batch); // it has only skipped lines
@@ -348,7 +349,7 @@ public final class ImportCommand extends BaseCommand {
     }
 
     /** How far the import has come; null if it never began, or if the user may not read that. */
-    private @Nullable Place last(Database db, ImportJournal journal) throws IOException {
+    private @Nullable ResumePoint last(Database db, ImportJournal journal) throws IOException {
         try {
             return journal.last(db);
         } catch (NotAllowedException e) {
@@ -364,7 +365,7 @@ public final class ImportCommand extends BaseCommand {
     }
 
     private void noteResumption(boolean complete) {
-        Place place = resumedAt;
+        ResumePoint place = resumedAt;
         if (place == null) {
             return;
         }
@@ -373,13 +374,13 @@ public final class ImportCommand extends BaseCommand {
                         complete
                                 ? "this file was already imported completely; --restart imports it again"
                                 : "this file was already imported up to line %s: continuing after it; --restart imports it from the beginning"
-                                        .formatted(Counts.format(place.lines())));
+                                        .formatted(CountFormat.format(place.lines())));
         if (place.failed() > 0) {
             messages()
                     .error(
                             "%s of this file %s never written%s %d; --restart --unchanged skip reads it again and says why"
                                     .formatted(
-                                            Counts.format(place.failed(), "line"),
+                                            CountFormat.format(place.failed(), "line"),
                                             place.failed() == 1 ? "was" : "were",
                                             place.failed() == 1 ? ": line" : ", the first is line",
                                             place.firstFailed()));
@@ -387,7 +388,7 @@ public final class ImportCommand extends BaseCommand {
     }
 
     private void print(Importer importer, OutputFormat format, long micros) throws IOException {
-        Place resumed = resumedAt;
+        ResumePoint resumed = resumedAt;
         if (format == OutputFormat.JSON) {
             try (Rows rows = Rows.object(out(), COLUMNS, false)) {
                 rows.add(
@@ -401,7 +402,10 @@ public final class ImportCommand extends BaseCommand {
             }
         } else {
             out().line("Read %s in %s: %s"
-                    .formatted(Counts.format(importer.lines(), "line"), TimeTaken.format(micros), importer.summary()));
+                    .formatted(
+                            CountFormat.format(importer.lines(), "line"),
+                            DurationText.format(micros),
+                            importer.summary()));
         }
     }
 }

@@ -4,14 +4,14 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
+import io.blockdb.imports.ImportedRange;
 import io.blockdb.imports.Importer;
-import io.blockdb.imports.Written;
 import io.blockdb.rows.ContentCheck;
-import io.blockdb.service.At;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The name of an import is a hash of the whole file and of the options that decide how a line is read. So a file
  * that grew is another import.
  *
- * <p>An id is the text {@code import/}, 32 hex digits of the name, and the numbers of a {@link Place}. A {@code /}
+ * <p>An id is the text {@code import/}, 32 hex digits of the name, and the numbers of a {@link ResumePoint}. A {@code /}
  * precedes each number. The run and the entries have 4 hex digits, the others 14. With fixed lengths, ids sort by run
  * and offset. Ids of an earlier version end after the lines.
  *
@@ -66,15 +66,16 @@ public final class ImportJournal {
      * @param entries how many entries the batch wrote, without the entry for its id
      * @param types the hash of the types of the columns; empty if they have none
      */
-    public record Place(int run, long offset, long lines, long failed, long firstFailed, int entries, String types) {
+    public record ResumePoint(
+            int run, long offset, long lines, long failed, long firstFailed, int entries, String types) {
         /** A place of an import whose columns have no types. */
-        public Place(int run, long offset, long lines, long failed, long firstFailed, int entries) {
+        public ResumePoint(int run, long offset, long lines, long failed, long firstFailed, int entries) {
             this(run, offset, lines, failed, firstFailed, entries, "");
         }
 
         /** Where a run starts. */
-        static Place start(int run, String types) {
-            return new Place(run, 0, 0, 0, 0, 0, types);
+        static ResumePoint start(int run, String types) {
+            return new ResumePoint(run, 0, 0, 0, 0, 0, types);
         }
     }
 
@@ -95,11 +96,11 @@ public final class ImportJournal {
     }
 
     /** Hashes the bytes that are read, and reports their number. */
-    private static final class Hashed extends DigestInputStream {
+    private static final class HashingStream extends DigestInputStream {
         private final Progress progress;
         private long bytes;
 
-        Hashed(InputStream in, MessageDigest digest, Progress progress) {
+        HashingStream(InputStream in, MessageDigest digest, Progress progress) {
             super(in, digest);
             this.progress = progress;
         }
@@ -131,7 +132,7 @@ public final class ImportJournal {
         for (String part : meaning) {
             digest.update(sha256().digest(part.getBytes(StandardCharsets.UTF_8)));
         }
-        try (InputStream in = new Hashed(Files.newInputStream(file), digest, progress)) {
+        try (InputStream in = new HashingStream(Files.newInputStream(file), digest, progress)) {
             content.read(in);
             in.transferTo(OutputStream.nullOutputStream());
         }
@@ -154,25 +155,26 @@ public final class ImportJournal {
 
     /** How far the newest run has come; null if no batch of this import was ever written. */
     @Nullable
-    public Place last(Database db) throws IOException {
+    public ResumePoint last(Database db) throws IOException {
         Id newest = id(db, "", true);
         return newest == null ? null : parse(newest.entry);
     }
 
     /** The entries that a run has written so far. */
-    Written written(Database db, int run) throws IOException {
+    ImportedRange written(Database db, int run) throws IOException {
         String prefix = HexFormat.of().toHexDigits(run, SHORT_DIGITS) + "/";
         Id oldest = id(db, prefix, false);
         Id newest = id(db, prefix, true);
         if (oldest == null || newest == null) {
-            return Written.nothing(db);
+            return ImportedRange.nothing(db);
         }
         if (db.spansShards()) {
             long begin = oldest.timestamp();
-            return new Written.InShards(db.read(At.NOW.time(begin - 1)).cut(), begin, newest.timestamp());
+            return new ImportedRange.InShards(
+                    db.read(ReadPoint.NOW.time(begin - 1)).cut(), begin, newest.timestamp());
         }
         // The entry for the id is the last one of its batch.
-        return new Written.InLedger(
+        return new ImportedRange.InLedger(
                 oldest.entry.sequence() - parse(oldest.entry).entries(), newest.entry.sequence());
     }
 
@@ -182,7 +184,8 @@ public final class ImportJournal {
         byte[] key = (db.author() + "\0" + prefix + begin).getBytes(StandardCharsets.UTF_8);
         List<Id> found = new ArrayList<>();
         for (Moment ledger : db.eachLedger()) {
-            try (Entries ids = ledger.scan(new Scan(REQUESTS, KeyRange.prefix(key), Detail.VALUE, newest, true, 1))) {
+            try (ScanCursor ids =
+                    ledger.scan(new StoreScan(REQUESTS, KeyRange.prefix(key), EntryDetail.VALUE, newest, true, 1))) {
                 if (ids.next()) {
                     found.add(new Id(ledger, ids.entry().revision()));
                 }
@@ -192,12 +195,12 @@ public final class ImportJournal {
         return found.isEmpty() ? null : found.get(newest ? found.size() - 1 : 0);
     }
 
-    private Place parse(Revision id) {
+    private ResumePoint parse(Revision id) {
         String text = new String(id.key(), StandardCharsets.UTF_8);
         String[] numbers =
                 text.substring(text.lastIndexOf(prefix) + prefix.length()).split("/", -1);
         boolean whole = numbers.length > 3;
-        return new Place(
+        return new ResumePoint(
                 HexFormat.fromHexDigits(numbers[0]),
                 HexFormat.fromHexDigitsToLong(numbers[1]),
                 HexFormat.fromHexDigitsToLong(numbers[2]),
@@ -212,7 +215,7 @@ public final class ImportJournal {
      *
      * @throws UsageException if the file was imported too many times
      */
-    static int runAfter(@Nullable Place last) {
+    static int runAfter(@Nullable ResumePoint last) {
         if (last != null && last.run() == RUNS_MAX) {
             throw new UsageException("this file was imported 65,536 times already");
         }
@@ -220,8 +223,8 @@ public final class ImportJournal {
     }
 
     /** The request ids of the run that begins or continues at a place. */
-    Importer.Journal after(Place from) {
-        return (batch, failed, firstFailed) -> requestId(new Place(
+    Importer.Journal after(ResumePoint from) {
+        return (batch, failed, firstFailed) -> requestId(new ResumePoint(
                 from.run(),
                 batch.offset(),
                 batch.linesEnded(),
@@ -232,7 +235,7 @@ public final class ImportJournal {
     }
 
     /** The request id for the batch that ends at a place. */
-    public byte[] requestId(Place end) {
+    public byte[] requestId(ResumePoint end) {
         HexFormat hex = HexFormat.of();
         String place = String.join(
                 "/",

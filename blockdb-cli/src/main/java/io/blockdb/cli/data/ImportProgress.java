@@ -1,11 +1,11 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.imports.ImportBatch;
 import io.blockdb.imports.Importer;
-import io.blockdb.rows.OtherLine;
-import io.blockdb.text.Counts;
+import io.blockdb.rows.SkippedLine;
+import io.blockdb.text.CountFormat;
 
 /**
  * Shows the progress of an import, and the first lines that it leaves out.
@@ -16,7 +16,7 @@ final class ImportProgress implements Importer.Listener {
     /** How many failures are printed with their line, and how many rows of footers. */
     private static final int SHOWN = 20;
 
-    private final Messages messages;
+    private final ErrorOutput messages;
     private final ProgressBar bar;
     private final long size;
     private final long begun = System.nanoTime();
@@ -25,7 +25,7 @@ final class ImportProgress implements Importer.Listener {
     private long footers;
 
     /** @param size of the file in bytes; 0 if unknown */
-    ImportProgress(Messages messages, ProgressBar bar, long size) {
+    ImportProgress(ErrorOutput messages, ProgressBar bar, long size) {
         this.messages = messages;
         this.bar = bar;
         this.size = size;
@@ -43,8 +43,8 @@ final class ImportProgress implements Importer.Listener {
     }
 
     @Override
-    public void skipped(OtherLine line) {
-        if (line.kind() == OtherLine.Kind.FOOTER && ++footers <= SHOWN) {
+    public void skipped(SkippedLine line) {
+        if (line.kind() == SkippedLine.Kind.FOOTER && ++footers <= SHOWN) {
             note("line " + line.line() + " is left out: " + line.reason());
         }
     }
@@ -54,8 +54,8 @@ final class ImportProgress implements Importer.Listener {
         lines += batch.lines();
         if (batch.lines() > 0 && bar.due()) {
             double seconds = (System.nanoTime() - begun) / 1e9;
-            String speed = Counts.format((long) (lines / Math.max(seconds, 0.001)));
-            String detail = Counts.format(lines, "line") + ", " + speed + "/s";
+            String speed = CountFormat.format((long) (lines / Math.max(seconds, 0.001)));
+            String detail = CountFormat.format(lines, "line") + ", " + speed + "/s";
             bar.showWithTimeLeft(batch.bytesRead(), size, detail);
         }
     }
@@ -63,10 +63,10 @@ final class ImportProgress implements Importer.Listener {
     /** Prints the numbers of lines of which only the first were shown. */
     void end() {
         if (failures > SHOWN) {
-            note("%s could not be written in total".formatted(Counts.format(failures, "line")));
+            note("%s could not be written in total".formatted(CountFormat.format(failures, "line")));
         }
         if (footers > SHOWN) {
-            note("--skip-footer left out %s in total".formatted(Counts.format(footers, "row")));
+            note("--skip-footer left out %s in total".formatted(CountFormat.format(footers, "row")));
         }
     }
 

@@ -1,7 +1,7 @@
 package io.blockdb.cli.data;
 
-import io.blockdb.imports.Batches;
 import io.blockdb.imports.ImportBatch;
+import io.blockdb.imports.ImportBatcher;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -22,15 +22,15 @@ final class ImportReader implements AutoCloseable {
     /** Marks the end of the queue. {@link #take} returns null for it. */
     private static final ImportBatch END = new ImportBatch();
 
-    private final Batches batches;
+    private final ImportBatcher batcher;
     private final BlockingQueue<ImportBatch> queue = new ArrayBlockingQueue<>(AHEAD);
     private final Thread thread = new Thread(this::run, "blockdb-import");
     private volatile boolean closed;
     private volatile @Nullable Throwable failure;
 
     /** Starts to read. */
-    ImportReader(Batches batches) {
-        this.batches = batches;
+    ImportReader(ImportBatcher batcher) {
+        this.batcher = batcher;
         thread.setDaemon(true);
         thread.start();
     }
@@ -82,7 +82,7 @@ final class ImportReader implements AutoCloseable {
     private void run() {
         while (!closed) {
             try {
-                ImportBatch next = batches.next();
+                ImportBatch next = batcher.next();
                 if (next == null) {
                     break;
                 }

@@ -14,16 +14,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class LifetimeClock implements InstantSource {
-    private final Begin database;
+    private final TimeSource database;
     private final long readNanos = System.nanoTime();
     private @Nullable Instant begin;
 
     /** The time of the database, in microseconds since the Unix epoch. */
-    public interface Begin {
+    public interface TimeSource {
         long micros() throws IOException;
     }
 
-    public LifetimeClock(Begin database) {
+    public LifetimeClock(TimeSource database) {
         this.database = database;
     }
 

@@ -18,7 +18,7 @@ public interface Accounts {
      *
      * @param secret the token itself, which cannot be shown again
      */
-    record Issued(ApiToken token, String secret) {
+    record IssuedToken(ApiToken token, String secret) {
         /** Leaves out the secret. */
         @Override
         public String toString() {
@@ -49,7 +49,7 @@ public interface Accounts {
      *
      * @param lifetimeSeconds how long the token is valid; 0 means until it is revoked
      */
-    Issued createToken(String id, String label, long lifetimeSeconds) throws IOException;
+    IssuedToken createToken(String id, String label, long lifetimeSeconds) throws IOException;
 
     /** Revokes a token and erases its hash. */
     void revokeToken(ApiToken token) throws IOException;

@@ -18,9 +18,9 @@ import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.service.At;
 import io.blockdb.service.Entry;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import java.io.IOException;
@@ -109,13 +109,13 @@ public interface Database extends ImportDatabase {
 
     /** The height of the newest block, or -1 if there is none. */
     default long height() throws IOException {
-        return read(At.NOW).cut().height(0);
+        return read(ReadPoint.NOW).cut().height(0);
     }
 
     /** The database as it is now, or as an open transaction sees it. */
     @Override
     default Moment now() throws IOException {
-        return read(At.NOW);
+        return read(ReadPoint.NOW);
     }
 
     /**
@@ -124,7 +124,7 @@ public interface Database extends ImportDatabase {
      * @throws IllegalArgumentException if there is no such moment
      */
     @Override
-    default Moment read(At at) throws IOException {
+    default Moment read(ReadPoint at) throws IOException {
         return Task.await(store().read(at));
     }
 
@@ -163,7 +163,7 @@ public interface Database extends ImportDatabase {
     default void refresh() throws IOException {}
 
     /** Sizes, counts and heights. */
-    Figures figures() throws IOException;
+    DatabaseStatistics statistics() throws IOException;
 
     // ---- Signing and proving
 

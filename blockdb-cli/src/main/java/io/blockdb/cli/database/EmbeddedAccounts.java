@@ -56,11 +56,11 @@ public final class EmbeddedAccounts implements Accounts {
     }
 
     @Override
-    public Issued createToken(String id, String label, long lifetimeSeconds) throws IOException {
+    public IssuedToken createToken(String id, String label, long lifetimeSeconds) throws IOException {
         long now = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
         long expiresAt = lifetimeSeconds == 0 ? 0 : now + lifetimeSeconds * 1_000_000;
         Principals.Issued issued = principals.createToken(id, label, expiresAt, NOBODY);
-        return new Issued(issued.token(), issued.text().reveal());
+        return new IssuedToken(issued.token(), issued.text().reveal());
     }
 
     @Override

@@ -17,9 +17,9 @@ import io.blockdb.db.LedgerKey;
 import io.blockdb.db.ProvedTables;
 import io.blockdb.db.Stats;
 import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceRights;
+import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
-import io.blockdb.evidence.Selection;
-import io.blockdb.evidence.Sight;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
@@ -46,10 +46,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EmbeddedDatabase implements Database, Replica {
     private final BlockDb db;
-    private final BeforeReading beforeReading;
+    private final ReadHook beforeReading;
 
     /** Runs before keys or tables are read. */
-    interface BeforeReading {
+    interface ReadHook {
         void run() throws IOException;
     }
 
@@ -57,7 +57,7 @@ public final class EmbeddedDatabase implements Database, Replica {
         this(db, () -> {});
     }
 
-    EmbeddedDatabase(BlockDb db, BeforeReading beforeReading) {
+    EmbeddedDatabase(BlockDb db, ReadHook beforeReading) {
         this.db = db;
         this.beforeReading = beforeReading;
     }
@@ -76,7 +76,7 @@ public final class EmbeddedDatabase implements Database, Replica {
     /** Only the cluster knows which shard gets a write. */
     @Override
     public Store writable() throws IOException {
-        OneShard.refuse(db, "write");
+        SingleShardGuard.refuse(db, "write");
         return new LocalStore(this);
     }
 
@@ -154,9 +154,9 @@ public final class EmbeddedDatabase implements Database, Replica {
     }
 
     @Override
-    public Figures figures() throws IOException {
+    public DatabaseStatistics statistics() throws IOException {
         Stats stats = db.stats();
-        return new Figures(stats, SignedAt.micros(stats), db.writer());
+        return new DatabaseStatistics(stats, LastSignature.micros(stats), db.writer());
     }
 
     @Override
@@ -201,8 +201,8 @@ public final class EmbeddedDatabase implements Database, Replica {
     }
 
     /** An evidence file, with what a server's anchors have left in the data directory. */
-    public byte[] evidence(Path directory, Selection selection) throws IOException {
-        OneShard.refuse(db, "make an evidence file");
+    public byte[] evidence(Path directory, EvidenceSelection selection) throws IOException {
+        SingleShardGuard.refuse(db, "make an evidence file");
         if (tables().stream().noneMatch(table -> table.name().equals(selection.table()))) {
             throw new StoreException(ErrorCode.NOT_FOUND, "there is no table '" + selection.table() + "'");
         }
@@ -212,7 +212,11 @@ public final class EmbeddedDatabase implements Database, Replica {
         Checkpoint head = db.checkpoint();
         EvidencePage page = EvidencePage.current();
         byte[] part = new EvidenceWriter(
-                        this, EvidenceWriter.Cosigners.NONE, selection, Sight.EVERYTHING, EvidenceWriter.BYTES_MAX)
+                        this,
+                        EvidenceWriter.Cosigners.NONE,
+                        selection,
+                        EvidenceRights.EVERYTHING,
+                        EvidenceWriter.BYTES_MAX)
                 .write(
                         head,
                         AnchorFiles.of(directory, head.origin().ledgerId()).newest(),
@@ -260,7 +264,7 @@ public final class EmbeddedDatabase implements Database, Replica {
 
     @Override
     public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
-        OneShard.refuse(db, "back up all shards");
+        SingleShardGuard.refuse(db, "back up all shards");
         return db.backup(directory, how, progress);
     }
 }

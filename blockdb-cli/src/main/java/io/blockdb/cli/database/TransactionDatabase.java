@@ -20,8 +20,8 @@ import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Store;
 import io.blockdb.service.Tx;
@@ -66,7 +66,7 @@ public final class TransactionDatabase implements Database {
 
     private void check(Condition condition) throws IOException {
         if (condition instanceof Condition.OfKey ofKey) {
-            Entry entry = transaction.get(ofKey.table(), ofKey.key(), Detail.VALUE);
+            Entry entry = transaction.get(ofKey.table(), ofKey.key(), EntryDetail.VALUE);
             Revision revision = entry == null ? null : entry.revision();
             long found = revision == null ? -1 : Math.max(revision.sequence(), revision.erasureSequence());
             boolean holds = condition instanceof Condition.Unchanged unchanged
@@ -137,8 +137,8 @@ public final class TransactionDatabase implements Database {
     }
 
     @Override
-    public Figures figures() throws IOException {
-        return outside.figures();
+    public DatabaseStatistics statistics() throws IOException {
+        return outside.statistics();
     }
 
     @Override

@@ -4,12 +4,12 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Matches;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.util.List;
@@ -28,12 +28,12 @@ record TransactionMoment(Moment outside, Tx transaction) implements Moment {
     }
 
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         return transaction.get(table, key, detail);
     }
 
     @Override
-    public Entries scan(Scan scan) throws IOException {
+    public ScanCursor scan(StoreScan scan) throws IOException {
         if (scan.reverse()) {
             throw new NotAllowedException("keys cannot be listed in reverse while a transaction is open");
         }
@@ -41,7 +41,7 @@ record TransactionMoment(Moment outside, Tx transaction) implements Moment {
     }
 
     @Override
-    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
         throw new NotAllowedException("a transaction cannot search by content: commit it first, or use scan");
     }
 

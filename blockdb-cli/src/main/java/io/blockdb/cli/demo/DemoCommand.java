@@ -4,10 +4,10 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.OneShotSource;
+import io.blockdb.cli.database.OneShotDatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.DemoServers;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
@@ -69,9 +69,9 @@ public final class DemoCommand extends BaseCommand {
         } else if (port != null) {
             throw new UsageException("--url starts no server: leave out --port");
         } else {
-            var server = RemoteSource.required(root(), "demo");
-            boolean logins =
-                    Boolean.TRUE.equals(server.tell("/api/v1/auth/whoami").get("auth_enabled"));
+            var server = RemoteDatabaseProvider.required(root(), "demo");
+            boolean logins = Boolean.TRUE.equals(
+                    server.fetchReport("/api/v1/auth/whoami").get("auth_enabled"));
             explain(format, server.address(), fill(server, url, logins), List.of());
         }
         return ExitCode.DONE;
@@ -85,9 +85,9 @@ public final class DemoCommand extends BaseCommand {
         try (DemoServers servers = new DemoServers(session().cancellation())) {
             Path data = given == null ? servers.directory().resolve("data") : given.toAbsolutePath();
             Principal[] admin = new Principal[1];
-            String token = new OneShotSource(data, root().options(), messages()).writing(db -> {
+            String token = new OneShotDatabaseProvider(data, root().options(), messages()).writing(db -> {
                 admin[0] = db.accounts().add(ADMIN, List.of(Grant.of(Role.ADMIN)));
-                return Staff.token(db, admin[0]);
+                return DemoUsers.token(db, admin[0]);
             });
             String url = servers.awaitUrl(servers.start(
                     "server",
@@ -137,10 +137,10 @@ public final class DemoCommand extends BaseCommand {
 
     /** Writes the books, and returns the staff's password; empty if the server has no logins. */
     private String fill(Database admin, String url, boolean logins) throws IOException {
-        Books.checkAbsent(admin);
-        Staff staff = logins ? Staff.hire(admin, token -> connect(url, token)) : Staff.nameless(admin);
-        new Books(staff).write();
-        return staff.password();
+        DemoDataWriter.checkAbsent(admin);
+        DemoUsers users = logins ? DemoUsers.create(admin, token -> connect(url, token)) : DemoUsers.anonymous(admin);
+        new DemoDataWriter(users).write();
+        return users.password();
     }
 
     private void explain(OutputFormat format, String url, String password, List<String> more) throws IOException {
@@ -153,13 +153,13 @@ public final class DemoCommand extends BaseCommand {
             out().line("");
             out().line("  " + url);
             if (!password.isEmpty()) {
-                out().line("  user      " + Staff.AUDITOR);
+                out().line("  user      " + DemoUsers.AUDITOR);
                 out().line("  password  " + password);
             }
             out().line("");
             out().line("Somebody has changed one of the payments of acme in March 2026. Find out who.");
             if (!password.isEmpty()) {
-                out().line("The bookkeeper " + Staff.BOOKKEEPER + " has the same password, and may write.");
+                out().line("The bookkeeper " + DemoUsers.BOOKKEEPER + " has the same password, and may write.");
             }
             for (String line : more) {
                 out().line(line);

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.output.Cancellation;
-import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.Options;
 import io.blockdb.db.WriteBatch;
@@ -46,7 +46,7 @@ final class Bench {
      * @param nanos how long they took in all
      * @param latencies how long each took
      */
-    record Measure(String name, long operations, long nanos, Latencies latencies) {
+    record Measurement(String name, long operations, long nanos, LatencyHistogram latencies) {
         double perSecond() {
             return operations * 1e9 / Math.max(1, nanos);
         }
@@ -60,7 +60,7 @@ final class Bench {
     private final Path directory;
     private final long nanos;
     private final Cancellation cancellation;
-    private final List<Measure> measures = new ArrayList<>();
+    private final List<Measurement> measures = new ArrayList<>();
     private final byte[] values = new byte[1 << 20];
 
     /**
@@ -80,7 +80,7 @@ final class Bench {
     }
 
     /** Runs all measurements. Calls {@code listener} with the name of each one before it begins. */
-    List<Measure> run(java.util.function.Consumer<String> listener) throws IOException {
+    List<Measurement> run(java.util.function.Consumer<String> listener) throws IOException {
         listener.accept("SHA-256");
         sha256();
         listener.accept("append and sync");
@@ -135,13 +135,13 @@ final class Bench {
 
     private long measure(String name, double part, int most, Operation operation) throws IOException {
         long begin = System.nanoTime();
-        Latencies latencies = repeat(begin + (long) (nanos * part), most, 0, operation);
-        measures.add(new Measure(name, latencies.count(), System.nanoTime() - begin, latencies));
+        LatencyHistogram latencies = repeat(begin + (long) (nanos * part), most, 0, operation);
+        measures.add(new Measurement(name, latencies.count(), System.nanoTime() - begin, latencies));
         return latencies.count();
     }
 
-    private Latencies repeat(long end, int most, long first, Operation operation) throws IOException {
-        Latencies latencies = new Latencies();
+    private LatencyHistogram repeat(long end, int most, long first, Operation operation) throws IOException {
+        LatencyHistogram latencies = new LatencyHistogram();
         long before = System.nanoTime();
         while (before - end < 0 && latencies.count() < most) {
             cancellation.check();
@@ -157,18 +157,18 @@ final class Bench {
         long begin = System.nanoTime();
         long end = begin + (long) (nanos * 0.2);
         ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
-        List<Future<Latencies>> running = new ArrayList<>();
+        List<Future<LatencyHistogram>> running = new ArrayList<>();
         try {
             for (int i = 1; i <= CLIENTS; i++) {
                 long first = (long) i << 32;
                 running.add(threads.submit(
                         () -> repeat(end, SYNCS_MAX, first, number -> db.put(key(number), value(number)))));
             }
-            Latencies all = new Latencies();
-            for (Future<Latencies> each : running) {
+            LatencyHistogram all = new LatencyHistogram();
+            for (Future<LatencyHistogram> each : running) {
                 all.add(each.get());
             }
-            measures.add(new Measure("put, synced, 8 clients", all.count(), System.nanoTime() - begin, all));
+            measures.add(new Measurement("put, synced, 8 clients", all.count(), System.nanoTime() - begin, all));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new Cancellation.CancelledException();
@@ -177,7 +177,7 @@ final class Bench {
                 throw cancelled;
             }
             Throwable cause = e.getCause();
-            throw new IOException(Failure.text(cause == null ? e : cause), e);
+            throw new IOException(ErrorReport.text(cause == null ? e : cause), e);
         } finally {
             threads.shutdownNow();
         }

@@ -2,12 +2,12 @@ package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.DurationText;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.output.TimeTaken;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -83,9 +83,9 @@ public final class BenchCommand extends BaseCommand {
             throw new IOException("only " + Sizes.format(store.getUsableSpace()) + " are free in " + parent
                     + "; bench needs " + Sizes.format(2 * Bench.BYTES_MAX));
         }
-        List<Bench.Measure> measures = measure(parent);
+        List<Bench.Measurement> measures = measure(parent);
         try (Rows rows = Rows.of(format, session(), COLUMNS)) {
-            for (Bench.Measure each : measures) {
+            for (Bench.Measurement each : measures) {
                 rows.add(
                         each.name(),
                         each.operations(),
@@ -115,7 +115,7 @@ public final class BenchCommand extends BaseCommand {
         return same && above != null ? above : existing;
     }
 
-    private List<Bench.Measure> measure(Path parent) throws IOException {
+    private List<Bench.Measurement> measure(Path parent) throws IOException {
         CountDownLatch removed = new CountDownLatch(1);
         // Ctrl-C ends the process, but the files must be removed first.
         Thread ending = new Thread(() -> {
@@ -139,7 +139,7 @@ public final class BenchCommand extends BaseCommand {
         }
     }
 
-    private List<Bench.Measure> measureBeneath(Path parent) throws IOException {
+    private List<Bench.Measurement> measureBeneath(Path parent) throws IOException {
         Path directory = Files.createTempDirectory(parent, ".blockdb-bench-");
         try (ProgressBar bar = new ProgressBar(session(), "Measuring")) {
             long begin = System.nanoTime();
@@ -175,12 +175,12 @@ public final class BenchCommand extends BaseCommand {
         });
     }
 
-    private void verdict(List<Bench.Measure> measures, FileStore store) throws IOException {
+    private void verdict(List<Bench.Measurement> measures, FileStore store) throws IOException {
         long sync = named(measures, "append 256 B and sync").latencies().quantile(0.5);
         out().line("");
         out().line("A sync takes %s: about %s durable commits a second from one client, %s from eight."
                 .formatted(
-                        TimeTaken.nanos(sync),
+                        DurationText.nanos(sync),
                         rounded(named(measures, "put, synced").perSecond()),
                         rounded(named(measures, "put, synced, 8 clients").perSecond())));
         double hashed = named(measures, "SHA-256 of 64 KB").perSecond() * (64 << 10);
@@ -196,7 +196,7 @@ public final class BenchCommand extends BaseCommand {
         }
     }
 
-    private static Bench.Measure named(List<Bench.Measure> measures, String name) {
+    private static Bench.Measurement named(List<Bench.Measurement> measures, String name) {
         return measures.stream()
                 .filter(each -> each.name().equals(name))
                 .findFirst()
@@ -206,6 +206,6 @@ public final class BenchCommand extends BaseCommand {
     /** Rounds to two digits, because the measurements are not more precise. */
     private static String rounded(double number) {
         double unit = Math.pow(10, Math.max(0, Math.floor(Math.log10(Math.max(1, number))) - 1));
-        return Counts.format((long) (Math.round(number / unit) * unit));
+        return CountFormat.format((long) (Math.round(number / unit) * unit));
     }
 }

@@ -29,7 +29,7 @@ final class ClockFindings {
     }
 
     /** Whether a recovery note is about the clock, which these findings already cover. */
-    static boolean tell(String note) {
+    static boolean covers(String note) {
         return note.startsWith("The clock ");
     }
 }

@@ -3,15 +3,15 @@ package io.blockdb.cli.doctor;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.database.Figures;
-import io.blockdb.cli.database.SignedAt;
-import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.database.DatabaseStatistics;
+import io.blockdb.cli.database.LastSignature;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.db.Clocks;
 import io.blockdb.db.IndexBehindException;
 import io.blockdb.db.NoDatabaseException;
 import io.blockdb.db.Stats;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +26,12 @@ final class DatabaseFindings {
     private DatabaseFindings() {}
 
     /** Returns the findings. A database that cannot be opened is also a finding. */
-    static List<Finding> all(DatabaseSource source) {
+    static List<Finding> all(DatabaseProvider source) {
         DatabaseFindings database = new DatabaseFindings();
         try {
-            Figures figures = source.reading(Database::figures);
+            DatabaseStatistics statistics = source.reading(Database::statistics);
             if (source.directory() != null) {
-                String writer = figures.writer();
+                String writer = statistics.writer();
                 database.add(
                         "lock",
                         writer == null
@@ -42,7 +42,7 @@ final class DatabaseFindings {
             source.reading(DatabaseFindings::cut)
                     .ifPresent(cut -> database.add(
                             "shards", "all answer, at cut " + cut + "; 'cluster status' shows each of them"));
-            database.opened(figures);
+            database.opened(statistics);
         } catch (NoDatabaseException e) {
             database.findings.add(Finding.warning(
                     SECTION, "state", "there is no database", "put a key, or name another directory with --data-dir"));
@@ -50,19 +50,19 @@ final class DatabaseFindings {
             database.findings.add(Finding.warning(
                     SECTION,
                     "index",
-                    Failure.text(e),
+                    ErrorReport.text(e),
                     "open it once for writing, for example with 'interactive' and 'exit'"));
         } catch (UnsupportedFormatException e) {
             database.findings.add(Finding.problem(
-                    SECTION, "format", Failure.text(e), "use the version that wrote it, or a newer one"));
+                    SECTION, "format", ErrorReport.text(e), "use the version that wrote it, or a newer one"));
         } catch (CorruptionException e) {
             database.findings.add(Finding.problem(
-                    SECTION, "ledger", Failure.text(e), "run 'verify', and restore the files from a backup"));
+                    SECTION, "ledger", ErrorReport.text(e), "run 'verify', and restore the files from a backup"));
         } catch (IOException e) {
             String advice = source.directory() == null
                     ? "check the server's log"
                     : "check the disk and the permissions of the files";
-            database.findings.add(Finding.problem(SECTION, "state", Failure.text(e), advice));
+            database.findings.add(Finding.problem(SECTION, "state", ErrorReport.text(e), advice));
         }
         return database.findings;
     }
@@ -71,18 +71,19 @@ final class DatabaseFindings {
         return db.spansShards() ? Optional.of(db.now().cut().toString()) : Optional.empty();
     }
 
-    private void signed(Figures figures) {
-        Stats stats = figures.stats();
+    private void signed(DatabaseStatistics statistics) {
+        Stats stats = statistics.stats();
         if (stats.signedBlocks() > stats.blocks()) {
             findings.add(Finding.problem(
                     SECTION,
                     "checkpoint",
-                    "a checkpoint of " + Counts.format(stats.signedBlocks(), "block") + " was signed, but the ledger"
+                    "a checkpoint of " + CountFormat.format(stats.signedBlocks(), "block")
+                            + " was signed, but the ledger"
                             + " has "
-                            + Counts.format(stats.blocks(), "block"),
+                            + CountFormat.format(stats.blocks(), "block"),
                     "restore the ledger that was signed; 'checkpoint' says what else can be done"));
         } else {
-            add("checkpoint", SignedAt.text(figures));
+            add("checkpoint", LastSignature.text(statistics));
         }
         if (stats.signingProblem() != null) {
             findings.add(Finding.problem(SECTION, "signing", stats.signingProblem(), "see docs/signing-keys.md"));
@@ -93,25 +94,27 @@ final class DatabaseFindings {
         findings.add(Finding.ok(SECTION, name, text));
     }
 
-    private void opened(Figures figures) {
-        Stats stats = figures.stats();
+    private void opened(DatabaseStatistics statistics) {
+        Stats stats = statistics.stats();
         add("ledger id", stats.ledgerId());
         add(
                 "ledger",
-                "height " + (stats.blocks() - 1) + ", " + Counts.format(stats.entries(), "entry") + ", "
-                        + Counts.format(stats.ledgerSegments(), "segment"));
-        signed(figures);
-        add("tables", Counts.format(stats.tables()) + " created by 'table create'");
+                "height " + (stats.blocks() - 1) + ", " + CountFormat.format(stats.entries(), "entry") + ", "
+                        + CountFormat.format(stats.ledgerSegments(), "segment"));
+        signed(statistics);
+        add("tables", CountFormat.format(stats.tables()) + " created by 'table create'");
         long behind = stats.memtableEntries();
         add(
                 "index",
-                Counts.format(stats.sstables(), "SSTable")
-                        + (behind == 0 ? "" : "; " + Counts.format(behind, "entry") + " read from the ledger instead"));
+                CountFormat.format(stats.sstables(), "SSTable")
+                        + (behind == 0
+                                ? ""
+                                : "; " + CountFormat.format(behind, "entry") + " read from the ledger instead"));
         if (stats.recoveryNotes().isEmpty()) {
             add("recovery", "nothing to recover");
         }
         for (String note : stats.recoveryNotes()) {
-            if (ClockFindings.tell(note)) {
+            if (ClockFindings.covers(note)) {
                 continue;
             }
             if (note.startsWith("The ledger is damaged")) {

@@ -1,7 +1,7 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.output.Failure;
-import io.blockdb.text.Counts;
+import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -53,7 +53,7 @@ final class DirectoryFindings {
             fileSystem(store, existing);
         } catch (IOException e) {
             findings.add(Finding.problem(
-                    SECTION, "file system", Failure.text(e), "check that the disk is mounted and readable"));
+                    SECTION, "file system", ErrorReport.text(e), "check that the disk is mounted and readable"));
         }
         if (!Files.isDirectory(directory)) {
             return;
@@ -71,7 +71,7 @@ final class DirectoryFindings {
             DirectorySizes sizes = DirectorySizes.of(directory);
             add("sizes", "ledger " + Sizes.format(sizes.ledger()) + ", index " + Sizes.format(sizes.index()));
         } catch (IOException e) {
-            findings.add(Finding.problem(SECTION, "sizes", Failure.text(e), "check that the disk is readable"));
+            findings.add(Finding.problem(SECTION, "sizes", ErrorReport.text(e), "check that the disk is readable"));
         }
     }
 
@@ -152,20 +152,20 @@ final class DirectoryFindings {
                 }
             }
         } catch (IOException | DirectoryIteratorException e) {
-            findings.add(Finding.warning(SECTION, "quarantine", Failure.text(e), "change its permissions"));
+            findings.add(Finding.warning(SECTION, "quarantine", ErrorReport.text(e), "change its permissions"));
             return;
         }
         if (cut > 0) {
             findings.add(Finding.warning(
                     SECTION,
                     "quarantine",
-                    Counts.format(cut, "file") + " cut off the ledger's end by recovery: torn writes",
+                    CountFormat.format(cut, "file") + " cut off the ledger's end by recovery: torn writes",
                     "nothing to do after a power failure; otherwise keep them, and find out what ended the process"));
         }
         if (repairs > 0) {
             add(
                     "quarantine",
-                    "files that " + Counts.format(repairs, "repair")
+                    "files that " + CountFormat.format(repairs, "repair")
                             + " replaced, with a REPORT.json that says why; they may be deleted");
         } else if (cut == 0) {
             add("quarantine", "empty");

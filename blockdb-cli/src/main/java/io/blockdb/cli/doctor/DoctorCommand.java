@@ -1,14 +1,14 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.Style;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -53,7 +53,7 @@ public final class DoctorCommand extends BaseCommand {
         try {
             boolean answers = true;
             if (root().remote()) {
-                answers = ServerFindings.addTo(findings, RemoteSource.required(root(), "doctor"));
+                answers = ServerFindings.addTo(findings, RemoteDatabaseProvider.required(root(), "doctor"));
             } else {
                 findings.addAll(DirectoryFindings.all(root().directory()));
             }
@@ -64,7 +64,7 @@ public final class DoctorCommand extends BaseCommand {
                 findings.addAll(SignerFindings.all(root().options(), database()));
             }
         } catch (UsageException e) {
-            findings.add(Finding.problem("database", "settings", Failure.text(e), "correct or unset it"));
+            findings.add(Finding.problem("database", "settings", ErrorReport.text(e), "correct or unset it"));
         }
         findings.addAll(SettingFindings.all(root(), session().streams()));
         if (format == OutputFormat.TABLE) {
@@ -103,8 +103,8 @@ public final class DoctorCommand extends BaseCommand {
         long problems = count(findings, Finding.State.PROBLEM);
         long warnings = count(findings, Finding.State.WARNING);
         out().line("");
-        out().line((problems == 0 ? "No problem" : Counts.format(problems, "problem")) + ", "
-                + Counts.format(warnings, "warning") + ".");
+        out().line((problems == 0 ? "No problem" : CountFormat.format(problems, "problem")) + ", "
+                + CountFormat.format(warnings, "warning") + ".");
     }
 
     private static String heading(String section) {

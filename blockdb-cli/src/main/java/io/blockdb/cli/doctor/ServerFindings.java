@@ -1,6 +1,6 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.remote.Health;
 import io.blockdb.cli.remote.RemoteDatabase;
 import java.io.IOException;
@@ -16,13 +16,13 @@ final class ServerFindings {
     static boolean addTo(List<Finding> findings, RemoteDatabase server) {
         Health health;
         try {
-            health = server.ask(Health.call());
+            health = server.execute(Health.call());
         } catch (IOException e) {
-            findings.add(
-                    Finding.problem(SECTION, "address", Failure.text(e), "check that it is running, and read its log"));
+            findings.add(Finding.problem(
+                    SECTION, "address", ErrorReport.text(e), "check that it is running, and read its log"));
             return false;
         }
-        findings.add(Finding.ok(SECTION, "address", server.place() + " answers"));
+        findings.add(Finding.ok(SECTION, "address", server.hostAndPort() + " answers"));
         findings.add(Finding.ok(SECTION, "version", health.version()));
         String cause = health.cause();
         String status = health.status() + (cause == null || cause.isEmpty() ? "" : ": " + cause);

@@ -1,8 +1,8 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Options;
 import io.blockdb.proof.KeyHolder;
@@ -18,7 +18,7 @@ final class SignerFindings {
     private SignerFindings() {}
 
     /** Returns the findings; none without a signer. */
-    static List<Finding> all(Options options, DatabaseSource source) {
+    static List<Finding> all(Options options, DatabaseProvider source) {
         List<Finding> findings = new ArrayList<>();
         if (options.signer() != null) {
             findings.add(of("signer", options.signer(), source, "run 'key rotate' to move the ledger to it"));
@@ -29,7 +29,7 @@ final class SignerFindings {
         return findings;
     }
 
-    private static Finding of(String name, KeyHolder signer, DatabaseSource source, String whenUnused) {
+    private static Finding of(String name, KeyHolder signer, DatabaseProvider source, String whenUnused) {
         List<LedgerKey> keys = keys(source);
         try {
             List<byte[]> held = signer.publicKeys();
@@ -46,7 +46,7 @@ final class SignerFindings {
             KeyHolder.test(signer, held.get(held.size() - 1));
         } catch (IOException e) {
             return Finding.problem(
-                    SECTION, name, signer + " does not work: " + Failure.text(e), "see docs/signing-keys.md");
+                    SECTION, name, signer + " does not work: " + ErrorReport.text(e), "see docs/signing-keys.md");
         }
         return keys.isEmpty()
                 ? Finding.ok(SECTION, name, signer + " works")
@@ -54,7 +54,7 @@ final class SignerFindings {
     }
 
     /** Empty if the database cannot be read, which is a finding of its own. */
-    private static List<LedgerKey> keys(DatabaseSource source) {
+    private static List<LedgerKey> keys(DatabaseProvider source) {
         try {
             return source.reading(Database::keys);
         } catch (IOException e) {

@@ -1,6 +1,6 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.database.Figures;
+import io.blockdb.cli.database.DatabaseStatistics;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
@@ -111,7 +111,7 @@ public final class StatsCommand extends BaseCommand {
         if (count != null) {
             throw new UsageException("--count needs --watch");
         }
-        Figures stats = database().stats();
+        DatabaseStatistics stats = database().stats();
         if (format == OutputFormat.TABLE) {
             for (String line : StatsText.lines(stats)) {
                 out().line(line);
@@ -138,7 +138,7 @@ public final class StatsCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private static Map<String, Object> fields(Figures.Shard shard) {
+    private static Map<String, Object> fields(DatabaseStatistics.Shard shard) {
         Map<String, Object> fields = new LinkedHashMap<>();
         String node = shard.nodeId();
         fields.put("shard", shard.shard());
@@ -166,7 +166,7 @@ public final class StatsCommand extends BaseCommand {
         new StatsWatch(session(), database(), format, repaint).run(seconds, count == null ? 0 : count);
     }
 
-    private static @Nullable Object[] cells(Figures of) {
+    private static @Nullable Object[] cells(DatabaseStatistics of) {
         Stats s = of.stats();
         Options o = s.options();
         DiskUse disk = s.disk();

@@ -1,13 +1,13 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.database.Figures;
-import io.blockdb.cli.database.SignedAt;
+import io.blockdb.cli.database.DatabaseStatistics;
+import io.blockdb.cli.database.LastSignature;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.db.DiskUse;
 import io.blockdb.db.Options;
 import io.blockdb.db.Scrub;
 import io.blockdb.db.Stats;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import java.util.ArrayList;
@@ -19,8 +19,8 @@ final class StatsText {
     private StatsText() {}
 
     /** The first lines keep their original format, which existing scripts read. The lines after them are aligned. */
-    static List<String> lines(Figures figures) {
-        Stats s = figures.stats();
+    static List<String> lines(DatabaseStatistics statistics) {
+        Stats s = statistics.stats();
         Options o = s.options();
         long sync = o.walSyncIntervalMillis();
         List<String> lines = new ArrayList<>();
@@ -31,41 +31,47 @@ final class StatsText {
         lines.add("  Compaction threshold: " + o.compactionThreshold());
         lines.add("  Blockchain batch size: " + o.blockchainBatchSize());
         List<String[]> facts = new ArrayList<>();
-        if (figures.shards().isEmpty()) {
-            ledger(facts, figures);
+        if (statistics.shards().isEmpty()) {
+            ledger(facts, statistics);
         } else {
-            shards(facts, figures);
+            shards(facts, statistics);
         }
         if (s.signingProblem() != null) {
             fact(facts, "Not signed", Text.printable(s.signingProblem()));
         }
-        fact(facts, "Tables", Counts.format(s.tables()) + " created by 'table create'");
-        fact(facts, "Ledger", Sizes.format(s.ledgerBytes()) + " in " + Counts.format(s.ledgerSegments(), "segment"));
+        fact(facts, "Tables", CountFormat.format(s.tables()) + " created by 'table create'");
+        fact(
+                facts,
+                "Ledger",
+                Sizes.format(s.ledgerBytes()) + " in " + CountFormat.format(s.ledgerSegments(), "segment"));
         fact(
                 facts,
                 "Index",
-                Sizes.format(s.indexBytes()) + " in " + Counts.format(s.sstables(), "SSTable") + levels(s));
-        fact(facts, "Memtables", Counts.format(s.memtableEntries(), "entry") + ", " + Sizes.format(s.memtableBytes()));
-        String writer = figures.writer();
+                Sizes.format(s.indexBytes()) + " in " + CountFormat.format(s.sstables(), "SSTable") + levels(s));
+        fact(
+                facts,
+                "Memtables",
+                CountFormat.format(s.memtableEntries(), "entry") + ", " + Sizes.format(s.memtableBytes()));
+        String writer = statistics.writer();
         if (writer != null) {
             fact(facts, "In use by", Text.printable(writer) + ", whose flushes and compactions are not counted here");
         }
-        fact(facts, "Flushes", Counts.format(s.flushes()));
+        fact(facts, "Flushes", CountFormat.format(s.flushes()));
         fact(
                 facts,
                 "Compactions",
-                Counts.format(s.compactions())
+                CountFormat.format(s.compactions())
                         + (s.compactionDebtBytes() == 0 ? "" : ", " + Sizes.format(s.compactionDebtBytes()) + " wait"));
         fact(
                 facts,
                 "Write stalls",
-                Counts.format(s.stalls()) + (s.stalls() == 0 ? "" : ", " + s.stallMicros() / 1000 + " ms"));
+                CountFormat.format(s.stalls()) + (s.stalls() == 0 ? "" : ", " + s.stallMicros() / 1000 + " ms"));
         if (s.scrub().rounds() > 0) {
             fact(facts, "Scrubbing", scrub(s.scrub()));
         }
-        fact(facts, "Erasures", Counts.format(s.pendingErasures()) + " pending");
+        fact(facts, "Erasures", CountFormat.format(s.pendingErasures()) + " pending");
         fact(facts, "Disk", disk(s.disk()));
-        fact(facts, "Room", room(s.disk()));
+        fact(facts, "Room", freeSpace(s.disk()));
         for (String note : s.recoveryNotes()) {
             fact(facts, "Recovery", Text.printable(note));
         }
@@ -76,35 +82,35 @@ final class StatsText {
         return lines;
     }
 
-    private static void ledger(List<String[]> facts, Figures figures) {
-        Stats s = figures.stats();
+    private static void ledger(List<String[]> facts, DatabaseStatistics statistics) {
+        Stats s = statistics.stats();
         fact(facts, "Ledger id", s.ledgerId());
         fact(
                 facts,
                 "Blocks",
-                Counts.format(s.blocks()) + (s.blocks() == 0 ? "" : ", newest of height " + (s.blocks() - 1)));
-        fact(facts, "Entries", Counts.format(s.entries()));
+                CountFormat.format(s.blocks()) + (s.blocks() == 0 ? "" : ", newest of height " + (s.blocks() - 1)));
+        fact(facts, "Entries", CountFormat.format(s.entries()));
         fact(facts, "Newest block", s.blocks() == 0 ? "-" : TableRows.time(s.headTimestamp()) + " " + s.headHash());
-        fact(facts, "Signed", SignedAt.text(figures));
+        fact(facts, "Signed", LastSignature.text(statistics));
     }
 
-    private static void shards(List<String[]> facts, Figures figures) {
-        figures.shards().forEach(shard -> fact(facts, "Shard " + shard.shard(), Text.printable(shard(shard))));
-        Stats s = figures.stats();
-        fact(facts, "Blocks", Counts.format(s.blocks()));
-        fact(facts, "Entries", Counts.format(s.entries()));
+    private static void shards(List<String[]> facts, DatabaseStatistics statistics) {
+        statistics.shards().forEach(shard -> fact(facts, "Shard " + shard.shard(), Text.printable(shard(shard))));
+        Stats s = statistics.stats();
+        fact(facts, "Blocks", CountFormat.format(s.blocks()));
+        fact(facts, "Entries", CountFormat.format(s.entries()));
         fact(facts, "Newest block", TableRows.time(s.headTimestamp()));
-        fact(facts, "Signed", Counts.format(s.signedBlocks(), "block"));
+        fact(facts, "Signed", CountFormat.format(s.signedBlocks(), "block"));
     }
 
-    private static String shard(Figures.Shard shard) {
+    private static String shard(DatabaseStatistics.Shard shard) {
         if (shard.nodeId() == null) {
             return "DOES NOT ANSWER, so the totals lack it";
         }
         return "%s, %s, %s on %s, ledger %s"
                 .formatted(
-                        Counts.format(shard.blocks(), "block"),
-                        Counts.format(shard.entries(), "entry"),
+                        CountFormat.format(shard.blocks(), "block"),
+                        CountFormat.format(shard.entries(), "entry"),
                         Sizes.format(shard.bytes()),
                         shard.nodeId(),
                         shard.ledgerId());
@@ -126,7 +132,7 @@ final class StatsText {
     }
 
     /** How much can still be written, and how long that will last. */
-    private static String room(DiskUse disk) {
+    private static String freeSpace(DiskUse disk) {
         String room = disk.writable() == 0
                 ? "NONE: writes are refused, " + Sizes.format(disk.free()) + " are left"
                 : Sizes.format(disk.writable()) + " of " + Sizes.format(disk.free()) + " free";
@@ -143,14 +149,15 @@ final class StatsText {
         long hours = seconds / 3600;
         long days = hours / 24;
         if (days > 730) {
-            return days > 36_500 ? "more than a century" : Counts.format(days / 365) + " years";
+            return days > 36_500 ? "more than a century" : CountFormat.format(days / 365) + " years";
         }
-        return days > 2 ? days + " days" : hours > 2 ? hours + " hours" : Counts.format(seconds / 60) + " minutes";
+        return days > 2 ? days + " days" : hours > 2 ? hours + " hours" : CountFormat.format(seconds / 60) + " minutes";
     }
 
     /** The result of verifying in the background. */
     private static String scrub(Scrub scrub) {
-        String last = Counts.format(scrub.rounds(), "round") + ", the last ended " + TableRows.time(scrub.finishedAt());
+        String last =
+                CountFormat.format(scrub.rounds(), "round") + ", the last ended " + TableRows.time(scrub.finishedAt());
         if (scrub.problem() != null) {
             return last + " and could not be finished: " + Text.printable(scrub.problem());
         }
@@ -158,7 +165,7 @@ final class StatsText {
                 + (scrub.failures().isEmpty()
                         ? " and found no damage"
                         : " and found DAMAGE in "
-                                + Counts.format(scrub.failures().size(), "place") + ", first "
+                                + CountFormat.format(scrub.failures().size(), "place") + ", first "
                                 + Text.printable(scrub.failures().get(0).toString()));
     }
 

@@ -1,16 +1,16 @@
 package io.blockdb.cli.doctor;
 
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.database.Figures;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.database.DatabaseStatistics;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.FixedRows;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TerminalWidth;
 import io.blockdb.db.Stats;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.TimeToLive;
 import java.io.IOException;
@@ -39,21 +39,21 @@ final class StatsWatch {
             Column.text("in_use_by", "IN USE BY"));
 
     /** The statistics at one moment. */
-    private record Sample(long nanos, long micros, Figures figures) {
+    private record Sample(long nanos, long micros, DatabaseStatistics figures) {
         Stats stats() {
             return figures.stats();
         }
     }
 
-    private final Session session;
-    private final DatabaseSource source;
+    private final CliSession session;
+    private final DatabaseProvider source;
     private final OutputFormat format;
     private final boolean repaint;
     private @Nullable Sample last;
     private int painted;
 
     /** @param repaint whether to redraw the text in place, instead of printing a line each time */
-    StatsWatch(Session session, DatabaseSource source, OutputFormat format, boolean repaint) {
+    StatsWatch(CliSession session, DatabaseProvider source, OutputFormat format, boolean repaint) {
         this.session = session;
         this.source = source;
         this.format = format;
@@ -104,7 +104,7 @@ final class StatsWatch {
 
     private Sample sample(Database db) throws IOException {
         db.refresh();
-        return new Sample(System.nanoTime(), TimeToLive.expiry(session.clock(), 0), db.figures());
+        return new Sample(System.nanoTime(), TimeToLive.expiry(session.clock(), 0), db.statistics());
     }
 
     private @Nullable Object[] cells(Sample sample) {
@@ -176,7 +176,7 @@ final class StatsWatch {
 
     private static void rate(List<String> rates, @Nullable Long number, String what) {
         if (number != null) {
-            rates.add(Counts.format(number) + " " + what);
+            rates.add(CountFormat.format(number) + " " + what);
         }
     }
 }

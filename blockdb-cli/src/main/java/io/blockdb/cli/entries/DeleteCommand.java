@@ -10,8 +10,8 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -94,14 +94,14 @@ public final class DeleteCommand extends BaseCommand {
             throw new UsageException(
                     one == null ? "KEY is missing; --prefix deletes all keys with a prefix" : "--yes needs --prefix");
         }
-        byte[] bytes = Limits.key(written.decode("KEY", one));
+        byte[] bytes = WriteLimits.key(written.decode("KEY", one));
         TableName name = table.toWrite();
         WriteBatch batch = new WriteBatch().delete(name, bytes);
         if (ifSequence != null) {
             batch.expect(name, bytes, ifSequence);
         }
         Commit commit = database().signing(db -> delete(db, name, batch));
-        Written.print(out(), format, DONE, name, bytes, commit);
+        CommitPrinter.print(out(), format, DONE, name, bytes, commit);
         return ExitCode.DONE;
     }
 

@@ -8,8 +8,8 @@ import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
@@ -18,11 +18,11 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.Revision;
 import io.blockdb.service.Entry;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -145,7 +145,7 @@ public final class EraseCommand extends BaseCommand {
     private boolean due;
 
     /** The result of an erasure. */
-    private record Done(
+    private record EraseResult(
             Commit commit,
             ErasureCopies copies,
             List<ErasedValue.Member> members,
@@ -183,7 +183,7 @@ public final class EraseCommand extends BaseCommand {
             throw new UsageException("KEY is missing; --list shows what was erased");
         }
         TableName name = table.toWrite();
-        byte[] key = Limits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", given));
+        byte[] key = WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", given));
         if (sequence == null) {
             return candidates(given, name, key);
         }
@@ -218,7 +218,7 @@ public final class EraseCommand extends BaseCommand {
         root().requireDirectory("--due", "a server erases old values by itself");
         long erased = database().signing(Database::eraseDue);
         if (format == OutputFormat.TABLE) {
-            out().line("Erased " + Counts.format(erased) + (erased == 1 ? " value" : " values"));
+            out().line("Erased " + CountFormat.format(erased) + (erased == 1 ? " value" : " values"));
         } else {
             try (Rows rows = Rows.object(out(), List.of(Column.number("erased", "")), false)) {
                 rows.add(erased);
@@ -253,7 +253,7 @@ public final class EraseCommand extends BaseCommand {
             List<Entry> revisions = Database.history(db.now(), name, key);
             if (revisions.isEmpty()) {
                 UnknownTable.note(db, name, messages());
-                return Failure.NOT_FOUND.report(messages());
+                return ErrorReport.NOT_FOUND.report(messages());
             }
             messages().error("--sequence is missing. The entries of " + Text.printable(given) + " are:");
             for (Entry found : revisions) {
@@ -269,7 +269,7 @@ public final class EraseCommand extends BaseCommand {
 
     private int erase(String given, TableName name, byte[] key, long number, String why, OutputFormat format)
             throws IOException {
-        Done done = database().signing(db -> erase(db, name, key, number, why));
+        EraseResult done = database().signing(db -> erase(db, name, key, number, why));
         Commit commit = done.commit();
         if (format == OutputFormat.JSON) {
             List<Column> columns = new ArrayList<>(ERASED);
@@ -303,7 +303,7 @@ public final class EraseCommand extends BaseCommand {
                     : "Successfully erased the value of %s (see _erasures, sequence %s)";
             out().line(sentence.formatted(Text.printable(given), commit.sequence()));
         }
-        tell(done.members());
+        printMembers(done.members());
         Boolean backupPending = done.backupPending();
         if (backupPending != null) {
             messages()
@@ -336,7 +336,7 @@ public final class EraseCommand extends BaseCommand {
     }
 
     /** Says on which members of the cluster the value is gone. */
-    private void tell(List<ErasedValue.Member> members) {
+    private void printMembers(List<ErasedValue.Member> members) {
         String done = members.stream()
                 .filter(ErasedValue.Member::done)
                 .map(member -> Text.printable(member.id()))
@@ -361,13 +361,15 @@ public final class EraseCommand extends BaseCommand {
         }
     }
 
-    private Done erase(Database db, TableName name, byte[] key, long number, String why) throws IOException {
+    private EraseResult erase(Database db, TableName name, byte[] key, long number, String why) throws IOException {
         ErasedValue erased = db.erase(name, key, number, why, author, wait == null ? null : Duration.ofSeconds(wait));
         if (!purge) {
-            return new Done(erased.commit(), erased.copies(), erased.members(), erased.backupPending(), List.of());
+            return new EraseResult(
+                    erased.commit(), erased.copies(), erased.members(), erased.backupPending(), List.of());
         }
         BlockDb engine = EmbeddedDatabase.engine(db);
         List<Path> purged = engine.purgeQuarantine();
-        return new Done(erased.commit(), engine.copiesOf(number), erased.members(), erased.backupPending(), purged);
+        return new EraseResult(
+                erased.commit(), engine.copiesOf(number), erased.members(), erased.backupPending(), purged);
     }
 }

@@ -12,10 +12,10 @@ import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Matches;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.text.Counts;
+import io.blockdb.service.SearchResultPage;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -103,7 +103,7 @@ public final class FindCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = AtOption.Text.class,
+            converter = AtOption.Converter.class,
             description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
@@ -164,7 +164,7 @@ public final class FindCommand extends BaseCommand {
 
     private int count(Database db, Query query, OutputFormat format) throws IOException {
         Moment moment = AtOption.of(db, at);
-        Matches counted = moment.find(query, Detail.KEY, session().cancellation()::check);
+        SearchResultPage counted = moment.find(query, EntryDetail.KEY, session().cancellation()::check);
         noteIfNone(db, query, counted.count());
         ScanCommand.printCount(out(), session(), format, query.table(), counted.count());
         GapWarnings gaps = new GapWarnings(query);
@@ -204,7 +204,7 @@ public final class FindCommand extends BaseCommand {
         return cells;
     }
 
-    private void row(Rows rows, Query query, Matches.Hit hit, OutputFormat format) throws IOException {
+    private void row(Rows rows, Query query, SearchResultPage.Hit hit, OutputFormat format) throws IOException {
         if (keysOnly) {
             rows.add(hit.key(), query.table().toString(), hit.sequence());
         } else if (query.columns().isEmpty()) {
@@ -224,12 +224,14 @@ public final class FindCommand extends BaseCommand {
         long written = 0;
         long examined = 0;
         boolean more = false;
-        Matches found;
+        SearchResultPage found;
         GapWarnings gaps = new GapWarnings(query);
         try (Rows rows = Rows.of(format, session(), columns(query))) {
             do {
                 found = moment.find(
-                        page, keysOnly ? Detail.KEY : Detail.VALUE, session().cancellation()::check);
+                        page,
+                        keysOnly ? EntryDetail.KEY : EntryDetail.VALUE,
+                        session().cancellation()::check);
                 examined += found.examined();
                 gaps.add(found);
                 int size =
@@ -264,7 +266,7 @@ public final class FindCommand extends BaseCommand {
         if (session().streams().errIsTerminal()) {
             messages()
                     .note((index == null ? "no index was used" : "index " + index + " was used") + ", and "
-                            + Counts.format(examined, "entry") + " read");
+                            + CountFormat.format(examined, "entry") + " read");
             if (index != null && !checked) {
                 messages()
                         .note(

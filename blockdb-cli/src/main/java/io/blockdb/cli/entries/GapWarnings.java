@@ -1,12 +1,12 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.Hits.Gap;
 import io.blockdb.db.Query;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Matches;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.text.Counts;
+import io.blockdb.service.SearchResultPage;
+import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -38,7 +38,7 @@ final class GapWarnings {
         this.query = query;
     }
 
-    void add(Matches page) {
+    void add(SearchResultPage page) {
         whole |= page.index() == null
                 && (query.isGrouped() || !query.order().isBlank() || (pages == 0 && page.next() == null));
         pages += page.examined() > 0 ? 1 : 0;
@@ -60,7 +60,7 @@ final class GapWarnings {
         }
         try {
             Query all = query.counting().withoutIndex().scanMax(Math.min(CHECKED_MAX, query.scanMax()));
-            Matches counted = moment.find(all, Detail.KEY, goingOn);
+            SearchResultPage counted = moment.find(all, EntryDetail.KEY, goingOn);
             gaps.clear();
             unknown.clear();
             pages = 0;
@@ -72,7 +72,7 @@ final class GapWarnings {
         }
     }
 
-    void print(Messages messages) {
+    void print(ErrorOutput messages) {
         for (Gap gap : gaps.values()) {
             if (unknown.getOrDefault(gap.field(), 0) == pages) {
                 messages.warning((whole ? "no entry" : "no entry that was read") + " has the field " + gap.field()
@@ -92,7 +92,7 @@ final class GapWarnings {
     }
 
     private String entries(long count) {
-        return (whole ? "" : "at least ") + Counts.format(count, "entry");
+        return (whole ? "" : "at least ") + CountFormat.format(count, "entry");
     }
 
     private static String hint(Gap gap) {

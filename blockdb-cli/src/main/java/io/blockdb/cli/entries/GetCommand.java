@@ -3,14 +3,14 @@ package io.blockdb.cli.entries;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EntryKey;
-import io.blockdb.cli.database.OneShard;
+import io.blockdb.cli.database.SingleShardGuard;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.proofs.ProvedOptions;
@@ -24,10 +24,10 @@ import io.blockdb.db.Revision;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.service.Detail;
+import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.NoSuchMomentException;
-import io.blockdb.service.Place;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -90,7 +90,7 @@ public final class GetCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = AtOption.Text.class,
+            converter = AtOption.Converter.class,
             description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
@@ -130,10 +130,11 @@ public final class GetCommand extends BaseCommand {
         }
         VerifiedRead proof = verified ? new VerifiedRead(session(), database(), proved.verifierKeys()) : null;
         Optional<Entry> found = database()
-                .reading(db -> find(db, name, exact, format == OutputFormat.JSON ? Detail.AUTHOR : Detail.VALUE));
+                .reading(db ->
+                        find(db, name, exact, format == OutputFormat.JSON ? EntryDetail.AUTHOR : EntryDetail.VALUE));
         if (found.isEmpty()) {
             return proof == null || proof.continues(name, exact)
-                    ? Failure.NOT_FOUND.report(messages())
+                    ? ErrorReport.NOT_FOUND.report(messages())
                     : ExitCode.COULD_NOT;
         }
         Revision revision = found.get().revision();
@@ -174,12 +175,12 @@ public final class GetCommand extends BaseCommand {
         } else if (value != null) {
             print(value, format);
         }
-        read.tell();
+        read.printSummary();
         return value == null ? ExitCode.NO : ExitCode.DONE;
     }
 
-    private Optional<Entry> find(Database db, TableName name, byte[] exact, Detail detail) throws IOException {
-        OneShard.note(db, name, messages());
+    private Optional<Entry> find(Database db, TableName name, byte[] exact, EntryDetail detail) throws IOException {
+        SingleShardGuard.note(db, name, messages());
         Entry found = get(db, name, exact, detail);
         if (found == null && base64 && !key.exact()) {
             byte[] decoded = key.canonicalBase64();
@@ -191,7 +192,7 @@ public final class GetCommand extends BaseCommand {
         return Optional.ofNullable(found);
     }
 
-    private @Nullable Entry get(Database db, TableName name, byte[] bytes, Detail detail) throws IOException {
+    private @Nullable Entry get(Database db, TableName name, byte[] bytes, EntryDetail detail) throws IOException {
         try {
             return AtOption.of(db, at).get(name, bytes, detail);
         } catch (NoSuchMomentException e) {
@@ -202,7 +203,7 @@ public final class GetCommand extends BaseCommand {
     private void print(Entry found, byte[] value, OutputFormat format) throws IOException {
         if (format == OutputFormat.JSON) {
             Revision revision = found.revision();
-            Place place = found.place();
+            BlockRef place = found.place();
             @Nullable
             Object[] cells = {
                 revision.key(),

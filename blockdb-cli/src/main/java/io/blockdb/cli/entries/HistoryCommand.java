@@ -2,14 +2,14 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.OneShard;
+import io.blockdb.cli.database.SingleShardGuard;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.proofs.ProvedOptions;
@@ -18,8 +18,8 @@ import io.blockdb.cli.proofs.StateRows;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.StateQuestion;
+import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Place;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -81,7 +81,7 @@ public final class HistoryCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = AtOption.Text.class,
+            converter = AtOption.Converter.class,
             description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
@@ -102,7 +102,7 @@ public final class HistoryCommand extends BaseCommand {
             return proved(StateQuestion.history(name, bytes), format);
         }
         boolean found = database().reading(db -> print(db, name, bytes, format));
-        return found ? ExitCode.DONE : Failure.NOT_FOUND.report(messages());
+        return found ? ExitCode.DONE : ErrorReport.NOT_FOUND.report(messages());
     }
 
     private int proved(StateQuestion question, OutputFormat format) throws IOException {
@@ -119,12 +119,12 @@ public final class HistoryCommand extends BaseCommand {
                 rows.add(read.rows().cells(found.get(i)));
             }
         }
-        read.tell();
+        read.printSummary();
         return found.isEmpty() ? ExitCode.NO : ExitCode.DONE;
     }
 
     private boolean print(Database db, TableName name, byte[] bytes, OutputFormat format) throws IOException {
-        OneShard.note(db, name, messages());
+        SingleShardGuard.note(db, name, messages());
         List<Entry> revisions = Database.history(AtOption.of(db, at), name, bytes);
         if (revisions.isEmpty()) {
             UnknownTable.note(db, name, messages());
@@ -140,7 +140,7 @@ public final class HistoryCommand extends BaseCommand {
         try (Rows rows = Rows.of(format, session(), columns)) {
             for (Entry found : revisions) {
                 Revision revision = found.revision();
-                Place place = found.requirePlace();
+                BlockRef place = found.requirePlace();
                 if ((from != null && place.timestamp() < from) || (to != null && place.timestamp() >= to)) {
                     continue;
                 }

@@ -1,7 +1,7 @@
 package io.blockdb.cli.entries;
 
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
+import io.blockdb.text.WriteLimits;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -29,12 +29,12 @@ final class KeyArgument {
 
     /** The key's bytes, decoded as {@code --key-encoding} says, or as text without it. */
     byte[] bytes() {
-        return Limits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", written));
+        return WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", written));
     }
 
     /** The decoded bytes if KEY is canonical base64 of an allowed key, else null. */
     byte @Nullable [] canonicalBase64() {
         byte[] bytes = Encoding.canonicalBase64(written);
-        return bytes == null || bytes.length == 0 || bytes.length > Limits.KEY_BYTES ? null : bytes;
+        return bytes == null || bytes.length == 0 || bytes.length > WriteLimits.KEY_BYTES ? null : bytes;
     }
 }

@@ -2,9 +2,9 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.Confirmation;
-import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
@@ -16,15 +16,15 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.service.At;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
-import io.blockdb.text.Counts;
-import io.blockdb.text.Limits;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
+import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,12 +40,12 @@ import java.util.Set;
  */
 public final class PrefixDeletion {
     private static final int BATCH_KEYS = 1000;
-    private static final int BATCH_BYTES = Limits.BATCH_BYTES / 2;
+    private static final int BATCH_BYTES = WriteLimits.BATCH_BYTES / 2;
 
     private static final List<Column> COLUMNS =
             List.of(Column.bytes("prefix", ""), Column.text("table", ""), Column.number("deleted", ""));
 
-    private final Session session;
+    private final CliSession session;
     private final TableName table;
     private final byte[] prefix;
     private final KeyRange range;
@@ -54,7 +54,7 @@ public final class PrefixDeletion {
     /** What will be deleted: the number of keys, as of a moment. */
     private record Plan(Cut cut, long keys) {}
 
-    public PrefixDeletion(Session session, TableName table, byte[] prefix) {
+    public PrefixDeletion(CliSession session, TableName table, byte[] prefix) {
         this.session = session;
         this.table = table;
         this.prefix = prefix;
@@ -64,9 +64,9 @@ public final class PrefixDeletion {
     /**
      * Counts the keys, asks for confirmation unless {@code yes} is set, and deletes them. Returns an {@link ExitCode}.
      */
-    public int run(DatabaseSource source, boolean yes, OutputFormat format) throws IOException {
+    public int run(DatabaseProvider source, boolean yes, OutputFormat format) throws IOException {
         Plan plan = source.reading(this::plan);
-        String keys = Counts.format(plan.keys(), "key") + " of table '" + table + "'"
+        String keys = CountFormat.format(plan.keys(), "key") + " of table '" + table + "'"
                 + (prefix.length == 0 ? "" : " with the prefix '" + Text.shown(prefix) + "'");
         if (plan.keys() > 0) {
             if (!yes
@@ -86,7 +86,7 @@ public final class PrefixDeletion {
                     .line(
                             deleted == 0
                                     ? "There was nothing to delete"
-                                    : "Successfully deleted " + Counts.format(deleted, "key"));
+                                    : "Successfully deleted " + CountFormat.format(deleted, "key"));
         }
         return ExitCode.DONE;
     }
@@ -110,11 +110,12 @@ public final class PrefixDeletion {
         return new Plan(now.cut(), keys);
     }
 
-    private void delete(DatabaseSource source, Plan plan) throws IOException {
+    private void delete(DatabaseProvider source, Plan plan) throws IOException {
         boolean done = false;
         try (ProgressBar bar = new ProgressBar(session, "Deleting")) {
             done = source.signing(db -> {
-                try (Entries keys = db.read(At.NOW.cut(plan.cut())).scan(Scan.of(table, range, Detail.KEY))) {
+                try (ScanCursor keys =
+                        db.read(ReadPoint.NOW.cut(plan.cut())).scan(StoreScan.of(table, range, EntryDetail.KEY))) {
                     List<byte[]> batch = new ArrayList<>();
                     int bytes = 0;
                     while (keys.next()) {
@@ -124,7 +125,7 @@ public final class PrefixDeletion {
                             deleted += delete(db, batch);
                             batch.clear();
                             bytes = 0;
-                            bar.show(deleted, plan.keys(), Counts.format(deleted, "key"));
+                            bar.show(deleted, plan.keys(), CountFormat.format(deleted, "key"));
                         }
                     }
                     deleted += delete(db, batch);
@@ -134,7 +135,7 @@ public final class PrefixDeletion {
         } finally {
             if (!done && deleted > 0) {
                 session.messages()
-                        .note(Counts.format(deleted, "key") + " were deleted; run the command again to delete the"
+                        .note(CountFormat.format(deleted, "key") + " were deleted; run the command again to delete the"
                                 + " rest");
             }
         }
@@ -169,7 +170,7 @@ public final class PrefixDeletion {
         byte[] last = keys.get(keys.size() - 1);
         KeyRange around = KeyRange.between(keys.get(0), Arrays.copyOf(last, last.length + 1));
         Set<ByteBuffer> there = new HashSet<>();
-        try (Entries entries = db.now().scan(Scan.of(table, around, Detail.KEY))) {
+        try (ScanCursor entries = db.now().scan(StoreScan.of(table, around, EntryDetail.KEY))) {
             while (entries.next()) {
                 there.add(ByteBuffer.wrap(entries.key()));
             }

@@ -5,8 +5,8 @@ import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.proofs.ReceiptFile;
 import io.blockdb.db.Commit;
@@ -101,7 +101,7 @@ public final class PutCommand extends BaseCommand {
     private @Nullable Path receiptFile;
 
     /** A stored entry, with its receipt or the reason why there is none. */
-    private record Stored(
+    private record PutResult(
             Commit commit,
             @Nullable Receipt receipt,
             @Nullable IOException unproved) {}
@@ -122,7 +122,7 @@ public final class PutCommand extends BaseCommand {
             throw new UsageException("--if-sequence and --if-absent exclude each other");
         }
         ReceiptFile.check(receiptFile);
-        Stored stored;
+        PutResult stored;
         try {
             stored = database().writing(db -> {
                 long expiresAt = seconds == 0 ? 0 : db.expiryAfter(Duration.ofSeconds(seconds));
@@ -139,10 +139,10 @@ public final class PutCommand extends BaseCommand {
             messages().line(UPDATES);
             return ExitCode.NO;
         }
-        Written.print(out(), format, DONE, name, keyBytes, stored.commit());
+        CommitPrinter.print(out(), format, DONE, name, keyBytes, stored.commit());
         if (stored.unproved() != null) {
             throw new IOException(
-                    "the pair is stored, but there is no receipt: " + Failure.text(stored.unproved()),
+                    "the pair is stored, but there is no receipt: " + ErrorReport.text(stored.unproved()),
                     stored.unproved());
         }
         if (receiptFile != null && stored.receipt() != null) {
@@ -151,15 +151,15 @@ public final class PutCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private Stored store(Database db, WriteBatch batch, TableName name, byte[] keyBytes) throws IOException {
+    private PutResult store(Database db, WriteBatch batch, TableName name, byte[] keyBytes) throws IOException {
         Commit commit = db.write(batch);
         if (receiptFile == null) {
-            return new Stored(commit, null, null);
+            return new PutResult(commit, null, null);
         }
         try {
-            return new Stored(commit, db.receipt(new EntryKey(commit.sequence(), name, keyBytes)), null);
+            return new PutResult(commit, db.receipt(new EntryKey(commit.sequence(), name, keyBytes)), null);
         } catch (IOException e) {
-            return new Stored(commit, null, e);
+            return new PutResult(commit, null, e);
         }
     }
 

@@ -2,11 +2,11 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.OneShard;
+import io.blockdb.cli.database.SingleShardGuard;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.KeyRangeOptions;
-import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
 import io.blockdb.cli.output.Column;
@@ -20,10 +20,10 @@ import io.blockdb.cli.proofs.StateRows;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.List;
@@ -91,7 +91,7 @@ public final class ScanCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = AtOption.Text.class,
+            converter = AtOption.Converter.class,
             description = "As of the block of this height, of a time, or of the end of a date such as 2026-06-30.")
     private @Nullable AtOption at;
 
@@ -158,13 +158,13 @@ public final class ScanCommand extends BaseCommand {
                 }
             }
         }
-        read.tell();
+        read.printSummary();
         return ExitCode.DONE;
     }
 
     private int count(TableName name, KeyRange range, OutputFormat format) throws IOException {
         long keys = database().reading(db -> {
-            OneShard.note(db, name, messages());
+            SingleShardGuard.note(db, name, messages());
             long found = AtOption.of(db, at).count(name, range, session().cancellation()::check);
             if (found == 0) {
                 UnknownTable.note(db, name, messages());
@@ -175,7 +175,7 @@ public final class ScanCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    static void printCount(Output out, Session session, OutputFormat format, TableName name, long keys)
+    static void printCount(Output out, CliSession session, OutputFormat format, TableName name, long keys)
             throws IOException {
         if (format == OutputFormat.TABLE || format == OutputFormat.RAW) {
             out.line(Long.toString(keys));
@@ -190,12 +190,13 @@ public final class ScanCommand extends BaseCommand {
     /** Writes the rows. Returns true if there were none. */
     private boolean scan(Database db, TableName name, KeyRange range, OutputFormat format, long most)
             throws IOException {
-        OneShard.note(db, name, messages());
+        SingleShardGuard.note(db, name, messages());
         Moment moment = AtOption.of(db, at);
-        Scan scan = new Scan(name, range, keysOnly ? Detail.KEY : Detail.VALUE, reverse, false, Scan.MANY);
+        StoreScan scan = new StoreScan(
+                name, range, keysOnly ? EntryDetail.KEY : EntryDetail.VALUE, reverse, false, StoreScan.MANY);
         long written = 0;
         boolean more;
-        try (Entries entries = moment.scan(scan);
+        try (ScanCursor entries = moment.scan(scan);
                 Rows rows = Rows.of(format, session(), keysOnly ? KEYS : COLUMNS)) {
             more = entries.next();
             while (more && written < most) {

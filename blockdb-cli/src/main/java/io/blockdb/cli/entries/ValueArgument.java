@@ -1,11 +1,11 @@
 package io.blockdb.cli.entries;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 /** Where a VALUE comes from: an argument, standard input, or a file. */
 final class ValueArgument {
     /** The largest encoded value that is read: hex doubles the size, and the rest leaves room for white space. */
-    private static final int ENCODED_MAX = 3 * Limits.VALUE_BYTES;
+    private static final int ENCODED_MAX = 3 * WriteLimits.VALUE_BYTES;
 
     @Option(names = "--file", paramLabel = "FILE", description = "Read the value from a file, byte for byte.")
     private @Nullable Path file;
@@ -36,7 +36,7 @@ final class ValueArgument {
      * @param written the argument, or null if there is none
      * @param base64 whether {@code --base64} was given
      */
-    byte[] bytes(Session session, @Nullable String written, boolean base64) throws IOException {
+    byte[] bytes(CliSession session, @Nullable String written, boolean base64) throws IOException {
         if (base64 && encoding != null && encoding != Encoding.BASE64) {
             throw new UsageException("--base64 and --value-encoding " + encoding + " contradict each other");
         }
@@ -59,15 +59,15 @@ final class ValueArgument {
             }
             return decode("standard input", session.streams().in(), chosen);
         }
-        return Limits.value((chosen == null ? Encoding.TEXT : chosen).decode("VALUE", written));
+        return WriteLimits.value((chosen == null ? Encoding.TEXT : chosen).decode("VALUE", written));
     }
 
     private static byte[] decode(String what, InputStream in, @Nullable Encoding encoding) throws IOException {
         boolean digits = encoding == Encoding.BASE64 || encoding == Encoding.HEX;
-        int max = digits ? ENCODED_MAX : Limits.VALUE_BYTES;
+        int max = digits ? ENCODED_MAX : WriteLimits.VALUE_BYTES;
         byte[] bytes = in.readNBytes(max + 1);
         if (bytes.length > max) {
-            throw new UsageException("the value is too large: at most " + Sizes.format(Limits.VALUE_BYTES)
+            throw new UsageException("the value is too large: at most " + Sizes.format(WriteLimits.VALUE_BYTES)
                     + " are allowed, and " + what + " has more");
         }
         if (encoding == Encoding.TEXT && Text.decode(bytes) == null) {
@@ -78,6 +78,6 @@ final class ValueArgument {
         }
         // Programs that write base64 or hex may break the lines.
         String written = new String(bytes, StandardCharsets.ISO_8859_1).replaceAll("[ \\t\\r\\n]", "");
-        return Limits.value(encoding.decode(what, written));
+        return WriteLimits.value(encoding.decode(what, written));
     }
 }

@@ -2,20 +2,20 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.FixedRows;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.Rows;
-import io.blockdb.cli.remote.Watching;
+import io.blockdb.cli.remote.RemoteWatch;
+import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.EntryCalls;
-import io.blockdb.client.wire.Request;
 import io.blockdb.db.Revision;
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,12 +87,12 @@ public final class WatchCommand extends BaseCommand {
     @Override
     public Integer call() throws IOException {
         OutputFormat format = format();
-        Function<@Nullable String, Request> asked = asked();
-        try (Watching watching = RemoteSource.required(root(), "watch")
+        Function<@Nullable String, ApiRequest> asked = asked();
+        try (RemoteWatch watch = RemoteDatabaseProvider.required(root(), "watch")
                         .watch(asked, session().cancellation()::pause);
                 Printer printer = new Printer(format)) {
             for (long told = 0; count == null || told < count; told++) {
-                printer.print(watching.next(messages()::note));
+                printer.print(watch.next(messages()::note));
             }
         }
         return ExitCode.DONE;
@@ -108,7 +108,7 @@ public final class WatchCommand extends BaseCommand {
             this.format = format;
         }
 
-        void print(EntryCalls.Watched entry) throws IOException {
+        void print(EntryCalls.WatchedEntry entry) throws IOException {
             if (rows == null) {
                 ledgers = !entry.entry().ledger().isEmpty();
                 rows = rows(format, ledgers);
@@ -124,7 +124,7 @@ public final class WatchCommand extends BaseCommand {
         }
     }
 
-    private Function<@Nullable String, Request> asked() {
+    private Function<@Nullable String, ApiRequest> asked() {
         if (key != null && prefix != null) {
             throw new UsageException("KEY and --prefix exclude each other");
         }
@@ -143,7 +143,7 @@ public final class WatchCommand extends BaseCommand {
                     "a table called * cannot be watched alone, because * means all tables; see --all-tables");
         }
         Encoding written = encoding == null ? Encoding.TEXT : encoding;
-        byte[] one = key == null ? null : Limits.key(written.decode("KEY", key));
+        byte[] one = key == null ? null : WriteLimits.key(written.decode("KEY", key));
         byte[] begin = prefix == null ? null : written.decode("--prefix", prefix);
         String watched = allTables ? ALL_TABLES : name.toString();
         return lastId -> EntryCalls.watch(watched, one, begin, ledger, from, values, lastId);
@@ -176,7 +176,7 @@ public final class WatchCommand extends BaseCommand {
         }
     }
 
-    private @Nullable Object[] cells(EntryCalls.Watched entry, boolean ledgers) {
+    private @Nullable Object[] cells(EntryCalls.WatchedEntry entry, boolean ledgers) {
         Revision revision = entry.entry().revision();
         List<@Nullable Object> cells = new ArrayList<>();
         cells.add(revision.sequence());

@@ -1,9 +1,9 @@
 package io.blockdb.cli.frame;
 
 import io.blockdb.cli.database.Database;
-import io.blockdb.service.At;
 import io.blockdb.service.Cut;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.time.LocalDate;
@@ -26,7 +26,7 @@ public record AtOption(
     private static final long PRESENT = Long.MAX_VALUE;
 
     /** Reads the value. */
-    public static final class Text implements ITypeConverter<AtOption> {
+    public static final class Converter implements ITypeConverter<AtOption> {
         @Override
         public AtOption convert(String text) {
             if (text.matches("[0-9]{1,16}(\\.[0-9]{1,16}){1,63}")) {
@@ -36,7 +36,8 @@ public record AtOption(
                 if (text.indexOf('-', 1) < 0) {
                     return new AtOption(false, Long.parseLong(text), null);
                 }
-                Long time = At.NOW.time(text, LocalDate.now(ZoneOffset.UTC)).micros();
+                Long time =
+                        ReadPoint.NOW.time(text, LocalDate.now(ZoneOffset.UTC)).micros();
                 return new AtOption(true, time == null ? PRESENT : time, null);
             } catch (NumberFormatException e) {
                 throw new TypeConversionException(
@@ -62,7 +63,7 @@ public record AtOption(
         }
         if (at.isTime || at.cut != null) {
             try {
-                return db.read(at.cut != null ? At.NOW.cut(at.cut) : At.NOW.time(at.moment));
+                return db.read(at.cut != null ? ReadPoint.NOW.cut(at.cut) : ReadPoint.NOW.time(at.moment));
             } catch (IllegalArgumentException e) {
                 throw new UsageException("--at: " + e.getMessage());
             }
@@ -76,6 +77,6 @@ public record AtOption(
         if (height < 0 || height > newest) {
             throw new UsageException("--at " + height + ": there is no such block, the newest is " + newest);
         }
-        return db.read(At.NOW.cut(new Cut(List.of(height))));
+        return db.read(ReadPoint.NOW.cut(new Cut(List.of(height))));
     }
 }

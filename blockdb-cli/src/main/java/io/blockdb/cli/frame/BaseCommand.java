@@ -1,8 +1,8 @@
 package io.blockdb.cli.frame;
 
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.text.UsageException;
@@ -58,7 +58,7 @@ public abstract class BaseCommand implements Callable<Integer> {
         own.addOption(OptionSpec.builder("-o", OUTPUT)
                 .paramLabel("FORMAT")
                 .type(String.class)
-                .preprocessor(new Attached())
+                .preprocessor(new AttachedValueCheck())
                 .completionCandidates(names)
                 .description(String.join(", ", names.subList(0, last)) + " or " + names.get(last) + ".")
                 .build());
@@ -90,12 +90,12 @@ public abstract class BaseCommand implements Callable<Integer> {
             }
             return format;
         }
-        OutputFormat wish = wish();
+        OutputFormat wish = requestedFormat();
         OutputFormat nearest = wish == null ? null : OutputFormat.nearest(wish, formats());
         return nearest == null ? usualFormat() : nearest;
     }
 
-    private @Nullable OutputFormat wish() {
+    private @Nullable OutputFormat requestedFormat() {
         OutputFormat chosen = session().format();
         String variable = session().streams().variable("BLOCKDB_OUTPUT");
         if (chosen != null || variable.isEmpty()) {
@@ -116,7 +116,7 @@ public abstract class BaseCommand implements Callable<Integer> {
         return (RootCommand) spec.root().userObject();
     }
 
-    protected final Session session() {
+    protected final CliSession session() {
         return root().session();
     }
 
@@ -124,11 +124,11 @@ public abstract class BaseCommand implements Callable<Integer> {
         return session().out();
     }
 
-    protected final Messages messages() {
+    protected final ErrorOutput messages() {
         return session().messages();
     }
 
-    protected final DatabaseSource database() throws IOException {
+    protected final DatabaseProvider database() throws IOException {
         return root().database();
     }
 }

@@ -17,7 +17,7 @@ public final class Confirmation {
      * @param effect what the command would do, for the error message
      * @throws UsageException if nobody can be asked
      */
-    public static boolean ask(Session session, String question, String effect) throws IOException {
+    public static boolean ask(CliSession session, String question, String effect) throws IOException {
         Streams streams = session.streams();
         if (!streams.inIsTerminal() || !streams.errIsTerminal() || session.shared() != null) {
             throw new UsageException(effect + ": confirm it with --yes");

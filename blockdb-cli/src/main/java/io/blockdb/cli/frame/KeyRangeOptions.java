@@ -4,8 +4,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -58,7 +58,7 @@ public final class KeyRangeOptions {
 
     /** A key that is written as {@code --key-encoding} says. */
     public byte[] key(String option, String written) {
-        return Limits.key((encoding == null ? Encoding.TEXT : encoding).decode(option, written));
+        return WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode(option, written));
     }
 
     private byte @Nullable [] bytes(String option, @Nullable String written) {
@@ -66,7 +66,7 @@ public final class KeyRangeOptions {
             return null;
         }
         byte[] bytes = (encoding == null ? Encoding.TEXT : encoding).decode(option, written);
-        if (bytes.length > Limits.KEY_BYTES) {
+        if (bytes.length > WriteLimits.KEY_BYTES) {
             throw new UsageException(option + " is longer than any key");
         }
         return bytes;

@@ -1,7 +1,7 @@
 package io.blockdb.cli.frame;
 
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.database.OneShotSource;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.database.OneShotDatabaseProvider;
 import io.blockdb.cli.output.Colour;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.PathText;
@@ -53,7 +53,7 @@ import picocli.CommandLine.Spec;
 public final class RootCommand implements Callable<Integer> {
     private static final String DEFAULT_DIRECTORY = "./blockdb_data";
 
-    private final Session session;
+    private final CliSession session;
 
     @Spec
     private CommandSpec spec;
@@ -62,8 +62,8 @@ public final class RootCommand implements Callable<Integer> {
             names = {"-d", "--data-dir"},
             paramLabel = "DIR",
             scope = ScopeType.INHERIT,
-            converter = PathText.OfDirectory.class,
-            preprocessor = Attached.Directory.class,
+            converter = PathText.DirectoryConverter.class,
+            preprocessor = AttachedValueCheck.Directory.class,
             description = "The database directory; default: $BLOCKDB_DATA_DIR, else " + DEFAULT_DIRECTORY + ".")
     private @Nullable Path dataDirectory;
 
@@ -82,7 +82,7 @@ public final class RootCommand implements Callable<Integer> {
 
     private final ServerSettings server = new ServerSettings();
 
-    public RootCommand(Session session) {
+    public RootCommand(CliSession session) {
         this.session = session;
     }
 
@@ -92,7 +92,7 @@ public final class RootCommand implements Callable<Integer> {
         return ExitCode.DONE;
     }
 
-    public Session session() {
+    public CliSession session() {
         return session;
     }
 
@@ -138,7 +138,7 @@ public final class RootCommand implements Callable<Integer> {
 
     /** Whether the command's database is on a server. */
     public boolean remote() {
-        DatabaseSource shared = session.shared();
+        DatabaseProvider shared = session.shared();
         return shared == null ? url() != null : shared.directory() == null;
     }
 
@@ -162,7 +162,7 @@ public final class RootCommand implements Callable<Integer> {
      */
     public Path directory() {
         Path directory = dataDirectory;
-        DatabaseSource shared = session.shared();
+        DatabaseProvider shared = session.shared();
         if (directory == null && shared != null) {
             directory = shared.directory();
         }
@@ -208,11 +208,11 @@ public final class RootCommand implements Callable<Integer> {
      *
      * @throws UsageException if the command names another database or another setting than the session's
      */
-    DatabaseSource database() throws IOException {
-        DatabaseSource shared = session.shared();
+    DatabaseProvider database() throws IOException {
+        DatabaseProvider shared = session.shared();
         if (shared == null) {
             String url = url();
-            return url == null ? new OneShotSource(directory(), options(), session.messages()) : server(url);
+            return url == null ? new OneShotDatabaseProvider(directory(), options(), session.messages()) : server(url);
         }
         if (dataDirectory != null || settings.given() || server.given()) {
             throw new UsageException(
@@ -225,10 +225,10 @@ public final class RootCommand implements Callable<Integer> {
      * Returns the server at an address. The return type is the interface, because picocli loads all classes that the
      * methods of a command name.
      */
-    public DatabaseSource server(String url) throws IOException {
+    public DatabaseProvider server(String url) throws IOException {
         if (settings.given()) {
             throw new UsageException("the server has its own settings of the engine: leave them out with --url");
         }
-        return new RemoteSource(server.connect(url, session));
+        return new RemoteDatabaseProvider(server.connect(url, session));
     }
 }

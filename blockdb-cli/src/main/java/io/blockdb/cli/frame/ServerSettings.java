@@ -2,7 +2,7 @@ package io.blockdb.cli.frame;
 
 import io.blockdb.cli.output.PathText;
 import io.blockdb.cli.output.Streams;
-import io.blockdb.cli.remote.Credentials;
+import io.blockdb.cli.remote.ClientCredentials;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.cli.remote.UrlTransport;
 import io.blockdb.text.UsageException;
@@ -70,7 +70,7 @@ public final class ServerSettings {
     }
 
     /** Whether the arguments or variables of a command concern a server, or ask for help. */
-    public static boolean concern(Session session, Set<String> arguments) {
+    public static boolean appliesTo(CliSession session, Set<String> arguments) {
         boolean help = arguments.contains("--help") || arguments.contains("-h");
         if (help || !session.streams().variable(URL_VARIABLE).isEmpty()) {
             return true;
@@ -107,24 +107,24 @@ public final class ServerSettings {
      * @throws UsageException if a setting is invalid
      * @throws IOException if a file that a setting names cannot be read
      */
-    public RemoteDatabase connect(String address, Session session) throws IOException {
+    public RemoteDatabase connect(String address, CliSession session) throws IOException {
         Streams streams = session.streams();
         Path tokens = path(streams, "token-file", tokenFile);
-        return connect(address, session, Credentials.token(tokens, streams.variable(TOKEN_VARIABLE)));
+        return connect(address, session, ClientCredentials.token(tokens, streams.variable(TOKEN_VARIABLE)));
     }
 
     /** The same with another token than the user's. */
-    public RemoteDatabase connect(String address, Session session, @Nullable String token) throws IOException {
+    public RemoteDatabase connect(String address, CliSession session, @Nullable String token) throws IOException {
         Streams streams = session.streams();
         String seconds = Setting.of(streams, "timeout", timeout, "").value();
         int millis = seconds.isEmpty() ? 0 : milliseconds(seconds);
         List<URI> servers = UrlTransport.parse(address);
-        SSLSocketFactory sockets = Credentials.sockets(
+        SSLSocketFactory sockets = ClientCredentials.sockets(
                 servers,
                 path(streams, "tls-ca", authority),
                 path(streams, "tls-cert", certificate),
                 path(streams, "tls-key", key));
-        Credentials credentials = new Credentials(token, sockets);
+        ClientCredentials credentials = new ClientCredentials(token, sockets);
         return new RemoteDatabase(new UrlTransport(
                 servers, credentials, millis, "blockdb-cli/" + Version.number(), session.cancellation()::pause));
     }

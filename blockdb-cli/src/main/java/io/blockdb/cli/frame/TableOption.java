@@ -22,7 +22,7 @@ public final class TableOption {
     @Option(
             names = {"-t", "--table"},
             paramLabel = LABEL,
-            preprocessor = Attached.Table.class,
+            preprocessor = AttachedValueCheck.Table.class,
             description = "The table; default: default, or in a session the table of \\use.")
     private @Nullable String name;
 

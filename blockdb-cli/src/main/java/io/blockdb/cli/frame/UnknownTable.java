@@ -2,7 +2,7 @@ package io.blockdb.cli.frame;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.TableInfo;
 import io.blockdb.text.Spelling;
 import java.io.IOException;
@@ -13,7 +13,7 @@ public final class UnknownTable {
     private UnknownTable() {}
 
     /** Prints a note if the table does not exist. The default table and system tables are never reported. */
-    public static void note(Database db, TableName name, Messages messages) throws IOException {
+    public static void note(Database db, TableName name, ErrorOutput messages) throws IOException {
         if (name.isSystem() || name.equals(TableName.DEFAULT)) {
             return;
         }

@@ -9,7 +9,7 @@ public interface Console {
     Output out();
 
     /** Takes everything else. */
-    Messages messages();
+    ErrorOutput messages();
 
     /** Whether output has colors. */
     Style style();

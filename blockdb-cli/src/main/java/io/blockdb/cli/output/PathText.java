@@ -29,7 +29,7 @@ public final class PathText implements ITypeConverter<Path> {
     }
 
     /** The path of a data directory. The home directory of another user, as in {@code ~ann/db}, is refused. */
-    public static final class OfDirectory implements ITypeConverter<Path> {
+    public static final class DirectoryConverter implements ITypeConverter<Path> {
         @Override
         public Path convert(String text) {
             try {

@@ -15,7 +15,7 @@ public final class ProgressBar implements AutoCloseable {
     private static final long ESTIMATE_NANOS = 1_000_000_000;
 
     private final Streams streams;
-    private final Messages messages;
+    private final ErrorOutput messages;
     private final Cancellation cancellation;
     private final boolean terminal;
     private final boolean visible;

@@ -72,7 +72,7 @@ public final class TableRows implements Rows {
             return time(micros);
         }
         if (column.kind() == Column.Kind.NANOS && cell instanceof Long nanos) {
-            return TimeTaken.nanos(nanos);
+            return DurationText.nanos(nanos);
         }
         if (cell instanceof Boolean flag) {
             return flag ? "yes" : "no";
@@ -118,7 +118,7 @@ public final class TableRows implements Rows {
                     continue;
                 }
                 sum += measured[i] + GAP.length();
-                if (gives(column) && measured[i] > WIDTH_MIN && (widest < 0 || measured[i] >= measured[widest])) {
+                if (canShrink(column) && measured[i] > WIDTH_MIN && (widest < 0 || measured[i] >= measured[widest])) {
                     widest = i;
                 }
             }
@@ -130,7 +130,7 @@ public final class TableRows implements Rows {
     }
 
     /** Whether the column can be narrowed: a part of a text is still useful, but not a part of a number. */
-    private static boolean gives(Column column) {
+    private static boolean canShrink(Column column) {
         return column.kind() == Column.Kind.BYTES || column.kind() == Column.Kind.TEXT;
     }
 
@@ -144,7 +144,7 @@ public final class TableRows implements Rows {
             line.append(" ".repeat(pad));
             boolean right = columns.get(i).kind() == Column.Kind.NUMBER
                     || columns.get(i).kind() == Column.Kind.NANOS;
-            String cell = lineWidth > 0 && gives(columns.get(i)) ? TerminalWidth.cut(row[i], measured[i]) : row[i];
+            String cell = lineWidth > 0 && canShrink(columns.get(i)) ? TerminalWidth.cut(row[i], measured[i]) : row[i];
             int missing = Math.max(0, measured[i] - TerminalWidth.of(cell));
             line.append(" ".repeat(right ? missing : 0)).append(cell);
             pad = GAP.length() + (right ? 0 : missing);

@@ -19,11 +19,11 @@ public final class TerminalWidth {
     /** The width of the process's terminal. */
     static int columns(Streams streams) {
         int set = number(streams.variable("COLUMNS"));
-        return set > 0 ? set : ask();
+        return set > 0 ? set : detect();
     }
 
     /** Asks {@code stty} for the width, because Java cannot read it. Returns the usual width if that fails. */
-    private static int ask() {
+    private static int detect() {
         try {
             Process process = new ProcessBuilder("stty", "size")
                     .redirectInput(new File("/dev/tty"))

@@ -1,14 +1,14 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.cli.output.Messages;
-import io.blockdb.cli.proofs.AuditResult.Mark;
+import io.blockdb.cli.output.ErrorOutput;
+import io.blockdb.cli.proofs.AuditResult.DatedCheckpoint;
 import io.blockdb.cli.proofs.AuditResult.Source;
 import io.blockdb.cli.proofs.AuditResult.Verdict;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.ProofException;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.time.Instant;
@@ -30,7 +30,7 @@ final class AnchorAudit {
 
     private final AuditedLedger ledger;
     private final CheckpointVerifier trusted;
-    private final Messages messages;
+    private final ErrorOutput messages;
     private final Map<String, Source> sources = new LinkedHashMap<>();
     private final Set<String> expected = new LinkedHashSet<>();
 
@@ -39,7 +39,7 @@ final class AnchorAudit {
     private String problem = "";
     private long warnings;
 
-    AnchorAudit(AuditedLedger ledger, CheckpointVerifier trusted, Messages messages) throws IOException {
+    AnchorAudit(AuditedLedger ledger, CheckpointVerifier trusted, ErrorOutput messages) throws IOException {
         this.ledger = ledger;
         this.trusted = trusted;
         this.messages = messages;
@@ -73,7 +73,7 @@ final class AnchorAudit {
                 return;
             }
             Source before = sources.get(source);
-            Mark mark = new Mark(checkpoint, time);
+            DatedCheckpoint mark = new DatedCheckpoint(checkpoint, time);
             sources.put(source, before == null ? Source.of(source, mark) : before.with(mark));
         }
     }
@@ -96,8 +96,8 @@ final class AnchorAudit {
             return true;
         }
         conflict = checkpoint;
-        problem = "The history was changed: " + where + " covers " + Counts.format(size, "block") + ", and "
-                + (size > blocks ? "the ledger has only " + Counts.format(blocks) : "the ledger has others")
+        problem = "The history was changed: " + where + " covers " + CountFormat.format(size, "block") + ", and "
+                + (size > blocks ? "the ledger has only " + CountFormat.format(blocks) : "the ledger has others")
                 + (isTrusted(checkpoint) ? "" : ". That checkpoint lacks the signatures of --key");
         return false;
     }
@@ -121,7 +121,7 @@ final class AnchorAudit {
     /** @param due a kind of evidence that lacks blocks must be newer than this */
     AuditResult finish(Instant due) throws IOException {
         if (warnings > WARNINGS_MAX) {
-            messages.warning("and " + Counts.format(warnings - WARNINGS_MAX) + " more");
+            messages.warning("and " + CountFormat.format(warnings - WARNINGS_MAX) + " more");
         }
         List<Source> found = List.copyOf(sources.values());
         if (conflict != null) {
@@ -139,7 +139,7 @@ final class AnchorAudit {
             if (source == null) {
                 return "Nothing is proved by the " + name + ": there is no valid checkpoint of this ledger";
             }
-            Mark last = source.last();
+            DatedCheckpoint last = source.last();
             if (last.height() + 1 < blocks && last.time() != null && last.time().isBefore(due)) {
                 return "Nothing after block " + last.height() + " is proved by the " + name
                         + ", and that checkpoint is older than --max-age";

@@ -6,7 +6,7 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.LedgerId;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.ServedShards;
+import io.blockdb.cli.frame.RemoteShards;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
@@ -139,7 +139,7 @@ public final class AuditCommand extends BaseCommand {
         }
     }
 
-    private OutsideEvidence evidence(Keyring keyring) throws IOException {
+    private AnchorEvidenceCollector evidence(Keyring keyring) throws IOException {
         if (bucket == null && stampCa == null && policy == null && checkpoints.isEmpty()) {
             throw new UsageException("name the evidence: give --bucket, --stamp-ca, --witnesses or --checkpoint");
         }
@@ -153,7 +153,7 @@ public final class AuditCommand extends BaseCommand {
                 throw new UsageException("--checkpoint " + file + ": " + e.getMessage());
             }
         }
-        return new OutsideEvidence(bucket(), stampRoots(), witnesses(), kept);
+        return new AnchorEvidenceCollector(bucket(), stampRoots(), witnesses(), kept);
     }
 
     private @Nullable AnchorBucket bucket() {
@@ -192,26 +192,26 @@ public final class AuditCommand extends BaseCommand {
     }
 
     /** Audits one ledger of the database. */
-    private interface OfShard {
+    private interface ShardAuditor {
         AuditResult audit(int shard, LedgerId ledger) throws IOException;
     }
 
     /** The audit of all ledgers. */
     private final class Run {
         private final Keyring keyring;
-        private final OutsideEvidence evidence;
+        private final AnchorEvidenceCollector evidence;
         private final Instant due;
 
-        Run(Keyring keyring, OutsideEvidence evidence, Instant due) {
+        Run(Keyring keyring, AnchorEvidenceCollector evidence, Instant due) {
             this.keyring = keyring;
             this.evidence = evidence;
             this.due = due;
         }
 
         List<AuditResult> all() throws IOException {
-            RemoteDatabase server = ServedShards.serverOf(database());
+            RemoteDatabase server = RemoteShards.serverOf(database());
             if (server != null) {
-                List<Checkpoint> heads = server.ask(AnchorCalls.heads());
+                List<Checkpoint> heads = server.execute(AnchorCalls.heads());
                 return each(
                         heads.stream().map(head -> head.origin().ledgerId()).toList(),
                         (shard, ledger) -> audit(new AuditedLedger.Remote(server, heads.get(shard)), ledger));
@@ -233,7 +233,7 @@ public final class AuditCommand extends BaseCommand {
         }
 
         /** The keys say which ledgers there must be, and the database says which there are. */
-        private List<AuditResult> each(List<LedgerId> present, OfShard action) throws IOException {
+        private List<AuditResult> each(List<LedgerId> present, ShardAuditor action) throws IOException {
             List<AuditResult> results = new ArrayList<>();
             for (LedgerId ledger : keyring.ledgers()) {
                 int shard = present.indexOf(ledger);
@@ -279,7 +279,7 @@ public final class AuditCommand extends BaseCommand {
                 try (BlockDb db = shards.open(shard)) {
                     result = audit(new AuditedLedger.Local(db, AnchorFiles.of(directory, ledger)), ledger);
                 }
-                AuditResult.Mark last = result.last();
+                AuditResult.DatedCheckpoint last = result.last();
                 if (last == null || result.verdict() == Verdict.CHANGED) {
                     return result;
                 }

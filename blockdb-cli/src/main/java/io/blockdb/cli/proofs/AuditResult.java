@@ -5,7 +5,7 @@ import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.Style;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.time.Instant;
@@ -57,7 +57,7 @@ record AuditResult(
     }
 
     /** A checkpoint that the ledger continues, and when an anchor had it. Not every anchor knows a time. */
-    record Mark(Checkpoint checkpoint, @Nullable Instant time) {
+    record DatedCheckpoint(Checkpoint checkpoint, @Nullable Instant time) {
         long height() {
             return checkpoint.treeSize() - 1;
         }
@@ -75,13 +75,13 @@ record AuditResult(
     }
 
     /** The valid checkpoints of one kind of evidence. */
-    record Source(String name, long checkpoints, Mark first, Mark last) {
-        static Source of(String name, Mark only) {
+    record Source(String name, long checkpoints, DatedCheckpoint first, DatedCheckpoint last) {
+        static Source of(String name, DatedCheckpoint only) {
             return new Source(name, 1, only, only);
         }
 
         /** Of two marks of one size the earlier one stays, because it proves more. */
-        Source with(Mark mark) {
+        Source with(DatedCheckpoint mark) {
             return new Source(
                     name,
                     checkpoints + 1,
@@ -89,7 +89,7 @@ record AuditResult(
                     mark.height() > last.height() || isEarlier(mark, last) ? mark : last);
         }
 
-        private static boolean isEarlier(Mark mark, Mark than) {
+        private static boolean isEarlier(DatedCheckpoint mark, DatedCheckpoint than) {
             return mark.height() == than.height()
                     && mark.time() != null
                     && than.time() != null
@@ -104,15 +104,15 @@ record AuditResult(
 
     /** The largest checkpoint that the ledger continues, or null. */
     @Nullable
-    Mark last() {
+    DatedCheckpoint last() {
         return sources.stream()
                 .map(Source::last)
-                .max(Comparator.comparingLong(Mark::height))
+                .max(Comparator.comparingLong(DatedCheckpoint::height))
                 .orElse(null);
     }
 
     void print(Output out, Style style) throws IOException {
-        Mark last = last();
+        DatedCheckpoint last = last();
         if (verdict == Verdict.UNCHANGED && last != null) {
             out.line(style.good("✓") + " The history up to block " + last.height() + last.when(", of ", ",")
                     + " is unchanged");
@@ -122,7 +122,7 @@ record AuditResult(
         out.line("  ledger " + ledger + (blocks == 0 ? "" : ", newest block " + (blocks - 1)));
         for (Source each : sources) {
             String first = "block " + each.first().height() + each.first().when(" at ", "");
-            out.line("  " + each.name() + ": " + Counts.format(each.checkpoints(), "checkpoint") + " continued, "
+            out.line("  " + each.name() + ": " + CountFormat.format(each.checkpoints(), "checkpoint") + " continued, "
                     + (each.checkpoints() == 1 ? "" : "from " + first + " ") + "up to block "
                     + each.last().height() + each.last().when(" at ", ""));
         }

@@ -1,7 +1,7 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.anchors.AnchorFiles;
-import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.base.LedgerId;
 import io.blockdb.cli.remote.AnchorCalls;
 import io.blockdb.cli.remote.RemoteDatabase;
@@ -33,10 +33,10 @@ interface AuditedLedger {
     Checkpoint signed() throws IOException;
 
     /** As {@link AnchorFiles#newest}. */
-    List<Anchored> newest() throws IOException;
+    List<AnchoredCheckpoint> newest() throws IOException;
 
     /** A page of {@link AnchorFiles#stamps}. */
-    List<Anchored> stamps(long after) throws IOException;
+    List<AnchoredCheckpoint> stamps(long after) throws IOException;
 
     /** A ledger that is open for reading. */
     record Local(BlockDb db, AnchorFiles files) implements AuditedLedger {
@@ -67,12 +67,12 @@ interface AuditedLedger {
         }
 
         @Override
-        public List<Anchored> newest() throws IOException {
+        public List<AnchoredCheckpoint> newest() throws IOException {
             return files.newest();
         }
 
         @Override
-        public List<Anchored> stamps(long after) throws IOException {
+        public List<AnchoredCheckpoint> stamps(long after) throws IOException {
             return files.stamps(after, PAGE);
         }
     }
@@ -98,7 +98,7 @@ interface AuditedLedger {
         @Override
         public void refresh() throws IOException {
             Checkpoint before = head;
-            for (Checkpoint each : server.ask(AnchorCalls.heads())) {
+            for (Checkpoint each : server.execute(AnchorCalls.heads())) {
                 if (each.origin().equals(before.origin()) && each.treeSize() > head.treeSize()) {
                     head = each;
                 }
@@ -126,13 +126,13 @@ interface AuditedLedger {
         }
 
         @Override
-        public List<Anchored> newest() throws IOException {
-            return server.ask(AnchorCalls.newest(ledger));
+        public List<AnchoredCheckpoint> newest() throws IOException {
+            return server.execute(AnchorCalls.newest(ledger));
         }
 
         @Override
-        public List<Anchored> stamps(long after) throws IOException {
-            return server.ask(AnchorCalls.stamps(ledger, after));
+        public List<AnchoredCheckpoint> stamps(long after) throws IOException {
+            return server.execute(AnchorCalls.stamps(ledger, after));
         }
     }
 }

@@ -27,7 +27,7 @@ final class BundleReport {
         for (ProvedTransaction.Part part : proved.parts()) {
             out.line("  Ledger:    " + part.outcome().checkpoint().origin() + ", block "
                     + part.outcome().height());
-            DemandOptions.text(endorsements.get(proved.parts().indexOf(part)), out);
+            EndorsementPolicyOptions.text(endorsements.get(proved.parts().indexOf(part)), out);
             for (int i = 0; i < part.entries().size(); i++) {
                 EntryLeaf entry = part.entries().get(i);
                 out.line("    " + part.sequence(i) + ": " + kind(entry) + " in table '"

@@ -12,7 +12,7 @@ import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.VerifierKey;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -115,7 +115,7 @@ public final class CheckConsistencyCommand extends BaseCommand {
         return convicted.isEmpty()
                 ? "the two checkpoints have the same size but different roots; none of the given keys has signed both"
                 : "EVIDENCE OF TAMPERING: key " + String.join(", ", convicted)
-                        + " has signed two different histories of " + Counts.format(one.treeSize(), "block")
+                        + " has signed two different histories of " + CountFormat.format(one.treeSize(), "block")
                         + ". Keep both checkpoints";
     }
 
@@ -125,8 +125,8 @@ public final class CheckConsistencyCommand extends BaseCommand {
                 rows.add(true, old.treeSize(), newer.treeSize(), old.origin().toString(), null);
             }
         } else {
-            out().line(session().style().good("✓") + " The ledger of " + Counts.format(newer.treeSize(), "block")
-                    + " grew out of the one of " + Counts.format(old.treeSize(), "block")
+            out().line(session().style().good("✓") + " The ledger of " + CountFormat.format(newer.treeSize(), "block")
+                    + " grew out of the one of " + CountFormat.format(old.treeSize(), "block")
                     + ": no earlier block was changed");
         }
         return ExitCode.DONE;

@@ -42,7 +42,7 @@ public final class CheckEvidenceCommand extends BaseCommand {
     private TrustedKeys keys;
 
     @Mixin
-    private DemandOptions demanded;
+    private EndorsementPolicyOptions demanded;
 
     @Override
     protected List<OutputFormat> formats() {
@@ -59,7 +59,7 @@ public final class CheckEvidenceCommand extends BaseCommand {
         OutputFormat format = format();
         TrustedKeys.Signers trusted = keys.signers(messages());
         Demands demands = demanded.demands(session());
-        EvidencePage.Opened opened;
+        EvidencePage.ParsedPage opened;
         Evidence evidence;
         List<Endorsement> endorsements = new ArrayList<>();
         try {
@@ -94,7 +94,7 @@ public final class CheckEvidenceCommand extends BaseCommand {
         boolean ours = opened.page().equals(EvidencePage.current().hash());
         List<String> lines = new ArrayList<>(rows.details());
         lines.add(ours ? "Page:      the one that this release writes" : "Page:      not checked");
-        endorsements.forEach(found -> lines.addAll(DemandOptions.lines(found)));
+        endorsements.forEach(found -> lines.addAll(EndorsementPolicyOptions.lines(found)));
         String verdict = " The evidence is valid: " + rows.contents() + "\n  " + String.join("\n  ", lines);
         if (format == OutputFormat.TABLE) {
             out().line(session().style().good("✓") + verdict);

@@ -2,8 +2,8 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.cli.output.Rows;
@@ -11,7 +11,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProofExportChecker;
 import io.blockdb.proof.SavedText;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
@@ -89,7 +89,7 @@ public final class CheckExportCommand extends BaseCommand {
                     BufferedReader in = open()) {
                 result = check(in, checker, bar);
             } catch (EOFException | ZipException e) {
-                throw unreadable(new IOException("the compressed file is damaged or cut: " + Failure.text(e), e));
+                throw unreadable(new IOException("the compressed file is damaged or cut: " + ErrorReport.text(e), e));
             }
             print(result, format);
             return ExitCode.DONE;
@@ -146,7 +146,7 @@ public final class CheckExportCommand extends BaseCommand {
             }
             if (bar.due()) {
                 bar.showWithTimeLeft(
-                        checker.blocks(), checker.blocksStated(), Counts.format(checker.blocks(), "block"));
+                        checker.blocks(), checker.blocksStated(), CountFormat.format(checker.blocks(), "block"));
             }
         }
         return checker.finish();
@@ -183,15 +183,15 @@ public final class CheckExportCommand extends BaseCommand {
         }
         out().line(session().style().good("✓") + " The export is valid: it is the whole ledger, unchanged");
         out().line("  Ledger:   " + result.checkpoint().origin());
-        out().line("  Blocks:   " + Counts.format(result.blocks()));
+        out().line("  Blocks:   " + CountFormat.format(result.blocks()));
         out().line("  Entries:  %s: %s proved, %s, %s"
                 .formatted(
-                        Counts.format(result.entries()),
-                        Counts.format(result.values(), "value"),
-                        Counts.format(result.deletes(), "delete"),
-                        Counts.format(result.erased(), "erased value")));
+                        CountFormat.format(result.entries()),
+                        CountFormat.format(result.values(), "value"),
+                        CountFormat.format(result.deletes(), "delete"),
+                        CountFormat.format(result.erased(), "erased value")));
         if (result.withheld() > 0) {
-            out().line("  Withheld: " + Counts.format(result.withheld(), "value")
+            out().line("  Withheld: " + CountFormat.format(result.withheld(), "value")
                     + " of _credentials or _parts, which are never exported");
         }
     }

@@ -20,7 +20,7 @@ import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.ProvedTransaction;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.ReceiptVerifier;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -87,7 +87,7 @@ public final class CheckReceiptCommand extends BaseCommand {
     private TrustedKeys keys;
 
     @Mixin
-    private DemandOptions demanded;
+    private EndorsementPolicyOptions demanded;
 
     @Option(
             names = "--value",
@@ -208,8 +208,8 @@ public final class CheckReceiptCommand extends BaseCommand {
             throws ProofException {
         trusted.verify(remembered);
         if (remembered.treeSize() != ofReceipt.treeSize()) {
-            return "the receipt is for a ledger with " + Counts.format(ofReceipt.treeSize(), "block") + ", "
-                    + checkpointFile + " of " + Counts.format(remembered.treeSize(), "block")
+            return "the receipt is for a ledger with " + CountFormat.format(ofReceipt.treeSize(), "block") + ", "
+                    + checkpointFile + " of " + CountFormat.format(remembered.treeSize(), "block")
                     + ": prove-consistency and check-consistency show whether one grew out of the other.";
         }
         if (!remembered.root().equals(ofReceipt.root())) {
@@ -258,7 +258,7 @@ public final class CheckReceiptCommand extends BaseCommand {
                     "Value",
                     value == null
                             ? "not proved: the receipt does not contain it"
-                            : "proved, " + Counts.format(value.length, "byte") + shown(value));
+                            : "proved, " + CountFormat.format(value.length, "byte") + shown(value));
         }
         fact("Author", proved.author().isEmpty() ? "not named" : exactly(proved.author()));
         fact("Time", TableRows.time(proved.timestamp()) + " by the writer's clock");
@@ -266,9 +266,10 @@ public final class CheckReceiptCommand extends BaseCommand {
         fact("Sequence", proved.sequence() + (proved.joinedToNext() ? ", written together with the next" : ""));
         fact(
                 "Block",
-                proved.height() + " of " + Counts.format(proved.checkpoint().treeSize(), "block"));
+                proved.height() + " of "
+                        + CountFormat.format(proved.checkpoint().treeSize(), "block"));
         fact("Ledger", proved.checkpoint().origin().toString());
-        DemandOptions.text(endorsement, out());
+        EndorsementPolicyOptions.text(endorsement, out());
         out().line("  Not proved: that there is no newer revision; check-receipt --help says what else is not.");
     }
 

@@ -1,6 +1,6 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.proof.Checkpoint;
@@ -28,11 +28,11 @@ public final class CheckpointCommand extends BaseCommand {
     private LedgerOption ledger;
 
     @Mixin
-    private WantedOptions endorsed;
+    private AnchoredCheckpointOptions endorsed;
 
     @Override
     public Integer call() throws IOException {
-        DatabaseSource source = ledger.one(database());
+        DatabaseProvider source = ledger.one(database());
         Checkpoint checkpoint = endorsed.wanted().any()
                 ? endorsed.checkpoint(source)
                 : new SigningSource(source, messages()).checkpoint();

@@ -1,6 +1,6 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.EmbeddedDatabase;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
@@ -10,7 +10,7 @@ import io.blockdb.client.wire.ProofCalls;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidenceChecker;
 import io.blockdb.evidence.EvidencePage;
-import io.blockdb.evidence.Selection;
+import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.text.Encoding;
@@ -66,12 +66,12 @@ public final class EvidenceCommand extends BaseCommand {
 
     @Override
     public Integer call() throws IOException {
-        Selection selection = selection();
+        EvidenceSelection selection = selection();
         ReceiptFile.check("--output", file);
-        DatabaseSource source = database();
+        DatabaseProvider source = database();
         byte[] bytes = source.signing(db -> {
             if (db instanceof RemoteDatabase server) {
-                return server.ask(ProofCalls.evidence(selection.table(), selection.oneKey(), selection.key()));
+                return server.execute(ProofCalls.evidence(selection.table(), selection.oneKey(), selection.key()));
             }
             if (db instanceof EmbeddedDatabase embedded) {
                 return embedded.evidence(Objects.requireNonNull(source.directory()), selection);
@@ -88,7 +88,7 @@ public final class EvidenceCommand extends BaseCommand {
         return ExitCode.DONE;
     }
 
-    private Selection selection() {
+    private EvidenceSelection selection() {
         if (key != null && prefix != null) {
             throw new UsageException("KEY cannot be combined with --prefix");
         }
@@ -98,16 +98,16 @@ public final class EvidenceCommand extends BaseCommand {
         Encoding given = encoding == null ? Encoding.TEXT : encoding;
         byte[] bytes = key != null ? given.decode("KEY", key) : given.decode("--prefix", prefix == null ? "" : prefix);
         try {
-            return new Selection(table.toRead(), key != null, bytes);
+            return new EvidenceSelection(table.toRead(), key != null, bytes);
         } catch (IllegalArgumentException e) {
             throw new UsageException(String.valueOf(e.getMessage()));
         }
     }
 
     /** Nobody should learn in court that the file was broken from the start. */
-    private static Evidence checked(byte[] bytes, Selection selection) throws IOException {
+    private static Evidence checked(byte[] bytes, EvidenceSelection selection) throws IOException {
         try {
-            EvidencePage.Opened opened = EvidencePage.open(bytes);
+            EvidencePage.ParsedPage opened = EvidencePage.open(bytes);
             Evidence evidence = EvidenceChecker.checkWithOwnKeys(opened.data());
             if (!evidence.selection().isSame(selection)
                     || !opened.page().equals(evidence.parts().get(0).beginning().page())) {

@@ -4,10 +4,10 @@ import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.Rows;
 import io.blockdb.cli.output.TableRows;
 import io.blockdb.evidence.Evidence;
-import io.blockdb.evidence.Selection;
+import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProvedEntry;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -71,7 +71,7 @@ record EvidenceRows(Evidence evidence) {
 
     /** How many records it has, and which. */
     String contents() {
-        Selection selection = evidence.selection();
+        EvidenceSelection selection = evidence.selection();
         List<Evidence.Revision> revisions = evidence.revisions();
         long records = revisions.stream()
                 .map(revision -> ByteBuffer.wrap(revision.entry().key()))
@@ -80,8 +80,9 @@ record EvidenceRows(Evidence evidence) {
         String key = "'" + Text.shown(selection.key()) + "'";
         String which = selection.oneKey()
                 ? "key " + key
-                : Counts.format(records, "record") + (selection.key().length == 0 ? "" : " with the prefix " + key);
-        return Counts.format(revisions.size(), "revision") + " of " + which + " in table "
+                : CountFormat.format(records, "record")
+                        + (selection.key().length == 0 ? "" : " with the prefix " + key);
+        return CountFormat.format(revisions.size(), "revision") + " of " + which + " in table "
                 + Text.printable(selection.table().toString());
     }
 
@@ -97,13 +98,13 @@ record EvidenceRows(Evidence evidence) {
         }
         for (Evidence.Part part : evidence.parts()) {
             Checkpoint head = part.beginning().head();
-            lines.add("Ledger:    " + head.origin() + " after block " + Counts.format(head.treeSize() - 1) + ", at "
-                    + TableRows.time(part.beginning().made()));
+            lines.add("Ledger:    " + head.origin() + " after block " + CountFormat.format(head.treeSize() - 1)
+                    + ", at " + TableRows.time(part.beginning().made()));
             lines.add("Sealed by: key " + part.sealedBy().keyId() + ", fingerprint "
                     + Evidence.fingerprint(part.sealedBy()));
             for (Evidence.Anchor anchor : part.anchors()) {
                 lines.add("Anchor:    up to block "
-                        + Counts.format(anchor.checkpoint().treeSize() - 1)
+                        + CountFormat.format(anchor.checkpoint().treeSize() - 1)
                         + "; the seal says that it went to "
                         + Text.printable(String.join(", ", anchor.accepted().keySet())));
             }

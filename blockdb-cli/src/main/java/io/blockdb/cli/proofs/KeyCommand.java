@@ -1,7 +1,7 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
 import io.blockdb.cli.output.ExitCode;
@@ -64,7 +64,7 @@ public final class KeyCommand extends BaseCommand {
     public Integer call() throws IOException {
         OutputFormat format = format();
         List<LedgerKey> keys = new ArrayList<>();
-        for (DatabaseSource source : ledger.all(database())) {
+        for (DatabaseProvider source : ledger.all(database())) {
             keys.addAll(source.reading(Database::keys));
         }
         if (format == OutputFormat.RAW) {

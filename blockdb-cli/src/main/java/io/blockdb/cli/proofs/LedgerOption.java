@@ -3,9 +3,9 @@ package io.blockdb.cli.proofs;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.frame.RemoteSource;
-import io.blockdb.cli.frame.ServedShards;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
+import io.blockdb.cli.frame.RemoteShards;
 import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -23,8 +23,8 @@ public final class LedgerOption {
     private @Nullable String written;
 
     /** The named ledger, or else all of them. */
-    public List<DatabaseSource> all(DatabaseSource source) throws IOException {
-        ServedShards shards = toChooseFrom(source);
+    public List<DatabaseProvider> all(DatabaseProvider source) throws IOException {
+        RemoteShards shards = toChooseFrom(source);
         return shards == null
                 ? List.of(named(source))
                 : IntStream.range(0, shards.layout().count())
@@ -33,8 +33,8 @@ public final class LedgerOption {
     }
 
     /** The named ledger, or else the one that holds a key. */
-    public DatabaseSource ofKey(DatabaseSource source, TableName table, byte[] key) throws IOException {
-        ServedShards shards = toChooseFrom(source);
+    public DatabaseProvider ofKey(DatabaseProvider source, TableName table, byte[] key) throws IOException {
+        RemoteShards shards = toChooseFrom(source);
         return shards == null ? named(source) : shards.shard(shards.shardOf(table, key));
     }
 
@@ -43,8 +43,8 @@ public final class LedgerOption {
      *
      * @throws UsageException if there are several and none is named
      */
-    public DatabaseSource one(DatabaseSource source) throws IOException {
-        ServedShards shards = toChooseFrom(source);
+    public DatabaseProvider one(DatabaseProvider source) throws IOException {
+        RemoteShards shards = toChooseFrom(source);
         if (shards != null) {
             throw new UsageException("this cluster has a ledger for each shard: give --ledger with one of "
                     + shards.layout().ledgers());
@@ -52,12 +52,12 @@ public final class LedgerOption {
         return named(source);
     }
 
-    private @Nullable ServedShards toChooseFrom(DatabaseSource source) throws IOException {
-        return written == null ? ServedShards.of(source) : null;
+    private @Nullable RemoteShards toChooseFrom(DatabaseProvider source) throws IOException {
+        return written == null ? RemoteShards.of(source) : null;
     }
 
     /** Needs no signature, so that it also works for a ledger that has lost its key. */
-    private DatabaseSource named(DatabaseSource source) throws IOException {
+    private DatabaseProvider named(DatabaseProvider source) throws IOException {
         if (written == null) {
             return source;
         }
@@ -67,8 +67,8 @@ public final class LedgerOption {
         } catch (IllegalArgumentException e) {
             throw new UsageException("--ledger: " + e.getMessage());
         }
-        RemoteDatabase server = ServedShards.serverOf(source);
-        DatabaseSource ledger = server == null ? source : new RemoteSource(server.ledger(wanted, false));
+        RemoteDatabase server = RemoteShards.serverOf(source);
+        DatabaseProvider ledger = server == null ? source : new RemoteDatabaseProvider(server.ledger(wanted, false));
         if (ledger.reading(Database::keys).stream()
                 .noneMatch(key -> key.key().origin().ledgerId().equals(wanted))) {
             throw new UsageException("--ledger: this database is not ledger " + wanted + "; 'key' shows which it is");

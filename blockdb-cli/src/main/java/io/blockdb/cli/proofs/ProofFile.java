@@ -1,7 +1,7 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.output.Failure;
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
@@ -23,12 +23,12 @@ final class ProofFile {
     private ProofFile() {}
 
     /** Reads a file byte for byte; {@code -} is standard input. */
-    static byte[] read(Session session, String file) throws IOException {
+    static byte[] read(CliSession session, String file) throws IOException {
         return read(session, file, LENGTH_MAX);
     }
 
-    /** As {@link #read(Session, String)}, for a kind of proof that has at most this many bytes. */
-    static byte[] read(Session session, String file, int lengthMax) throws IOException {
+    /** As {@link #read(CliSession, String)}, for a kind of proof that has at most this many bytes. */
+    static byte[] read(CliSession session, String file, int lengthMax) throws IOException {
         if (file.equals("-")) {
             if (session.shared() != null) {
                 throw new UsageException("in a session nothing can be read from standard input; name a file");
@@ -50,17 +50,17 @@ final class ProofFile {
     }
 
     /** The text of a file, in whichever encoding it was saved. */
-    static String text(Session session, String file) throws IOException {
+    static String text(CliSession session, String file) throws IOException {
         return SavedText.decode(read(session, file));
     }
 
     /** The JSON in a file, as it was before it was saved. */
-    static byte[] json(Session session, String file) throws IOException {
+    static byte[] json(CliSession session, String file) throws IOException {
         return SavedText.json(text(session, file));
     }
 
     /** The checkpoint in a file. */
-    static Checkpoint checkpoint(Session session, String file) throws IOException {
+    static Checkpoint checkpoint(CliSession session, String file) throws IOException {
         try {
             return SavedText.checkpoint(text(session, file));
         } catch (MalformedException e) {
@@ -72,7 +72,7 @@ final class ProofFile {
     static IOException unreadable(String file, String expected, Exception problem) {
         return new IOException(
                 (file.equals("-") ? "standard input" : file) + " cannot be read as " + expected + ": "
-                        + Failure.text(problem) + ". It is neither proved nor disproved: ask for the original file",
+                        + ErrorReport.text(problem) + ". It is neither proved nor disproved: ask for the original file",
                 problem);
     }
 }

@@ -1,9 +1,9 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.ServedShards;
+import io.blockdb.cli.frame.RemoteShards;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
@@ -11,7 +11,7 @@ import io.blockdb.proof.GrowthProof;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.SavedText;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
 import java.util.Optional;
@@ -49,7 +49,7 @@ public final class ProveConsistencyCommand extends BaseCommand {
     public Integer call() throws IOException {
         try {
             Checkpoint older = parse("--from", from);
-            DatabaseSource source = ledgerOf(older);
+            DatabaseProvider source = ledgerOf(older);
             String named = to;
             Checkpoint newer = named == null
                     ? new SigningSource(source, messages()).checkpoint(older.treeSize())
@@ -75,9 +75,9 @@ public final class ProveConsistencyCommand extends BaseCommand {
     }
 
     /** With shards, the checkpoint says which ledger is meant. */
-    private DatabaseSource ledgerOf(Checkpoint older) throws IOException {
-        DatabaseSource source = database();
-        ServedShards shards = ServedShards.of(source);
+    private DatabaseProvider ledgerOf(Checkpoint older) throws IOException {
+        DatabaseProvider source = database();
+        RemoteShards shards = RemoteShards.of(source);
         int shard = shards == null ? -1 : shards.layout().shardOf(older.origin().ledgerId());
         return shards == null || shard < 0 ? source : shards.shard(shard);
     }
@@ -95,7 +95,7 @@ public final class ProveConsistencyCommand extends BaseCommand {
         long blocks = db.height() + 1;
         if (older.treeSize() > newer.treeSize() || newer.treeSize() > blocks) {
             messages()
-                    .error("the older checkpoint covers " + Counts.format(older.treeSize(), "block")
+                    .error("the older checkpoint covers " + CountFormat.format(older.treeSize(), "block")
                             + ", the newer one " + newer.treeSize() + ", and the ledger has " + blocks);
             return Optional.empty();
         }

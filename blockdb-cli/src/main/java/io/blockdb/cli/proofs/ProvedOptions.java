@@ -1,8 +1,8 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.AtOption;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class ProvedOptions {
     }
 
     /** The read that answers a question. */
-    public ProvedRead read(Session session, DatabaseSource source, StateQuestion question, @Nullable AtOption at)
+    public ProvedRead read(CliSession session, DatabaseProvider source, StateQuestion question, @Nullable AtOption at)
             throws IOException {
         List<Long> heights = at == null
                 ? List.of()

@@ -3,14 +3,14 @@ package io.blockdb.cli.proofs;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.StatePages;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread; used once.
  */
 public final class ProvedRead {
-    private final Session session;
+    private final CliSession session;
     private final VerifiedRead trust;
     private final StateQuestion question;
     private final List<Long> heights;
@@ -43,7 +43,8 @@ public final class ProvedRead {
      * @param heights of the answer, for each shard; empty for the present
      * @param file gets the evidence
      */
-    ProvedRead(Session session, VerifiedRead trust, StateQuestion question, List<Long> heights, @Nullable Path file) {
+    ProvedRead(
+            CliSession session, VerifiedRead trust, StateQuestion question, List<Long> heights, @Nullable Path file) {
         this.session = session;
         this.trust = trust;
         this.question = question;
@@ -53,11 +54,11 @@ public final class ProvedRead {
     }
 
     /** Lets a directory read what the proofs of a table lack, and shows the progress. */
-    public static void prepare(Session session, Database db, TableName table) throws IOException {
+    public static void prepare(CliSession session, Database db, TableName table) throws IOException {
         try (ProgressBar bar = new ProgressBar(session, "Proving")) {
             db.buildProofs(table, (done, total) -> {
                 session.cancellation().check();
-                bar.showWithTimeLeft(done, total, Counts.format(done, "entry"));
+                bar.showWithTimeLeft(done, total, CountFormat.format(done, "entry"));
             });
         }
     }
@@ -162,7 +163,7 @@ public final class ProvedRead {
     }
 
     /** Says on standard error what is proved, and what is not. */
-    public void tell() throws IOException {
+    public void printSummary() throws IOException {
         session.out().flush();
         session.messages().line(session.messages().style().good("✓") + " " + rows.sentence(ends));
         session.messages().line("  " + rows.notProved(ends));

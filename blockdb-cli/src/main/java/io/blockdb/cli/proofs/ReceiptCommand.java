@@ -2,19 +2,19 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
+import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Failure;
 import io.blockdb.proof.Receipt;
 import io.blockdb.service.Entry;
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +62,7 @@ public final class ReceiptCommand extends BaseCommand {
     @Option(
             names = "--at",
             paramLabel = "HEIGHT",
-            converter = AtOption.Text.class,
+            converter = AtOption.Converter.class,
             description = "The newest entry as of the block of this height, or as of this time.")
     private @Nullable AtOption at;
 
@@ -70,7 +70,7 @@ public final class ReceiptCommand extends BaseCommand {
     private LedgerOption ledger;
 
     @Mixin
-    private WantedOptions endorsed;
+    private AnchoredCheckpointOptions endorsed;
 
     @Override
     public Integer call() throws IOException {
@@ -81,16 +81,17 @@ public final class ReceiptCommand extends BaseCommand {
         if (text == null && (sequence == null || encoding != null)) {
             throw new UsageException("receipt needs a KEY, or --sequence alone");
         }
-        byte[] key =
-                text == null ? null : Limits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", text));
+        byte[] key = text == null
+                ? null
+                : WriteLimits.key((encoding == null ? Encoding.TEXT : encoding).decode("KEY", text));
         TableName name = table.toRead();
-        DatabaseSource source = key == null ? ledger.one(database()) : ledger.ofKey(database(), name, key);
+        DatabaseProvider source = key == null ? ledger.one(database()) : ledger.ofKey(database(), name, key);
         SigningSource.Finder finder = db -> key == null ? EntryKey.of(any(db)) : find(db, name, key);
         Receipt receipt = endorsed.wanted().any()
                 ? endorsed.receipt(source, finder)
                 : new SigningSource(source, messages()).receipt(finder);
         if (receipt == null) {
-            return Failure.NOT_FOUND.report(messages());
+            return ErrorReport.NOT_FOUND.report(messages());
         }
         out().line(receipt.toJson());
         return ExitCode.DONE;

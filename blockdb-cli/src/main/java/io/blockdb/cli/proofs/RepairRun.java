@@ -1,10 +1,10 @@
 package io.blockdb.cli.proofs;
 
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.RootCommand;
-import io.blockdb.cli.frame.Session;
 import io.blockdb.cli.output.Column;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.cli.output.ExitCode;
-import io.blockdb.cli.output.Messages;
 import io.blockdb.cli.output.Output;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
@@ -12,7 +12,7 @@ import io.blockdb.cli.output.Rows;
 import io.blockdb.db.Repair;
 import io.blockdb.db.RepairReport;
 import io.blockdb.db.VerifyReport;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.Text;
 import java.io.IOException;
@@ -42,7 +42,7 @@ final class RepairRun {
             new Column("not_repaired", "", Column.Kind.OBJECT));
 
     private final RootCommand root;
-    private final Session session;
+    private final CliSession session;
     private final @Nullable Path copy;
     private final OutputFormat format;
 
@@ -56,7 +56,7 @@ final class RepairRun {
 
     /** Verifies the whole database. */
     @FunctionalInterface
-    interface Verifying {
+    interface VerifyStep {
         VerifyReport verify() throws IOException;
     }
 
@@ -67,7 +67,7 @@ final class RepairRun {
      * @param show shows the damage that is left
      * @return an {@link ExitCode}
      */
-    int run(VerifyReport found, Verifying again, Consumer<VerifyReport> show) throws IOException {
+    int run(VerifyReport found, VerifyStep again, Consumer<VerifyReport> show) throws IOException {
         Map<String, String> findings = new LinkedHashMap<>();
         for (VerifyReport.Failure failure : found.failures()) {
             findings.merge(failure.file(), failure.toString(), (one, more) -> one);
@@ -87,7 +87,7 @@ final class RepairRun {
             text(report, findings.isEmpty());
         }
         session.out().flush();
-        tell(report);
+        printReport(report);
         if (report.repaired() && !after.valid()) {
             session.messages().line(session.messages().style().bad("✗") + " There is still damage:");
             show.accept(after);
@@ -113,8 +113,8 @@ final class RepairRun {
         }
     }
 
-    private void tell(RepairReport report) {
-        Messages messages = session.messages();
+    private void printReport(RepairReport report) {
+        ErrorOutput messages = session.messages();
         for (RepairReport.Loss loss : report.losses()) {
             messages.line(messages.style().bad("✗") + " " + Text.printable(sentence(loss)));
             List<RepairReport.LostKey> keys = loss.keys();
@@ -123,7 +123,8 @@ final class RepairRun {
                         .formatted(Text.printable(key.table()), Text.shown(key.key()), key.sequence()));
             }
             if (keys.size() > KEYS_SHOWN) {
-                messages.line("    and %s more, in REPORT.json".formatted(Counts.format(keys.size() - KEYS_SHOWN)));
+                messages.line(
+                        "    and %s more, in REPORT.json".formatted(CountFormat.format(keys.size() - KEYS_SHOWN)));
             }
         }
         report.notRepaired().forEach(each -> messages.line(messages.style().bad("✗") + " " + Text.printable(each)));

@@ -1,9 +1,9 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.EntryKey;
-import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.DatabaseInUseException;
 import io.blockdb.proof.Checkpoint;
@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 public final class SigningSource {
-    private final DatabaseSource source;
-    private final Messages messages;
+    private final DatabaseProvider source;
+    private final ErrorOutput messages;
 
-    public SigningSource(DatabaseSource source, Messages messages) {
+    public SigningSource(DatabaseProvider source, ErrorOutput messages) {
         this.source = source;
         this.messages = messages;
     }
@@ -37,7 +37,8 @@ public final class SigningSource {
     }
 
     /** The result of asking for a receipt without signing. */
-    private record Asked(@Nullable EntryKey entry, @Nullable Receipt receipt) {}
+    private record ReceiptLookup(
+            @Nullable EntryKey entry, @Nullable Receipt receipt) {}
 
     /**
      * The receipt of an entry, or null if there is no such entry.
@@ -46,13 +47,13 @@ public final class SigningSource {
      */
     @Nullable
     public Receipt receipt(Finder finder) throws IOException {
-        Asked asked = source.reading(db -> {
+        ReceiptLookup lookup = source.reading(db -> {
             EntryKey entry = finder.entry(db);
-            return new Asked(entry, entry == null ? null : db.coveredReceipt(entry));
+            return new ReceiptLookup(entry, entry == null ? null : db.coveredReceipt(entry));
         });
-        EntryKey entry = asked.entry();
-        if (entry == null || asked.receipt() != null) {
-            return asked.receipt();
+        EntryKey entry = lookup.entry();
+        if (entry == null || lookup.receipt() != null) {
+            return lookup.receipt();
         }
         try {
             return source.signing(db -> db.receipt(entry));

@@ -2,12 +2,12 @@ package io.blockdb.cli.proofs;
 
 import static io.blockdb.cli.proofs.CheckReceiptCommand.exactly;
 
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.Column;
 import io.blockdb.proof.ProvedRevision;
 import io.blockdb.proof.ProvedState;
 import io.blockdb.proof.StateQuestion;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
@@ -45,7 +45,7 @@ public final class StateRows {
         void visit(ProvedRevision revision) throws IOException;
     }
 
-    StateRows(StateQuestion question, Session session) {
+    StateRows(StateQuestion question, CliSession session) {
         this.question = question;
         this.now = TimeToLive.expiry(session.clock(), 0);
     }
@@ -118,7 +118,7 @@ public final class StateRows {
                                 + (newest == null
                                         ? "it was never written"
                                         : newest.deletion()
-                                                ? "it was deleted in block " + Counts.format(newest.height())
+                                                ? "it was deleted in block " + CountFormat.format(newest.height())
                                                 : "it has expired, by this machine's clock");
             case HISTORY -> all("revision") + " of " + key + where;
             case PREFIX ->
@@ -138,7 +138,7 @@ public final class StateRows {
     private String all(String noun) {
         return count == 0
                 ? "There is no " + noun
-                : count == 1 ? "This is the only " + noun : "These are all " + Counts.format(count, noun);
+                : count == 1 ? "This is the only " + noun : "These are all " + CountFormat.format(count, noun);
     }
 
     private static String when(List<ProvedState> ends) {
@@ -148,7 +148,7 @@ public final class StateRows {
                     .map(end -> Long.toString(end.at() - 1))
                     .collect(Collectors.joining(".", "after blocks ", " of its " + ends.size() + " shards"));
         }
-        return "after block " + Counts.format(first.at() - 1)
+        return "after block " + CountFormat.format(first.at() - 1)
                 + (first.root().shards() > 1 ? " of shard " + first.root().shard() : "");
     }
 
@@ -158,7 +158,7 @@ public final class StateRows {
                 + (ends.size() > 1 ? ", that these blocks are one moment" : "")
                 + (withoutValue == 0
                         ? ""
-                        : ", why " + Counts.format(withoutValue, "value") + (withoutValue == 1 ? " is" : " are")
+                        : ", why " + CountFormat.format(withoutValue, "value") + (withoutValue == 1 ? " is" : " are")
                                 + " missing (erased or withheld)")
                 + ", and that the signers' root is true, which 'verify' checks.";
     }

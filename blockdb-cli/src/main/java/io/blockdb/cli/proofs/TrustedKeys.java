@@ -1,6 +1,6 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Keyring;
 import io.blockdb.proof.MalformedException;
@@ -49,12 +49,12 @@ public final class TrustedKeys {
      *
      * @throws UsageException if a key is invalid, or the threshold does not fit the number of signers
      */
-    CheckpointVerifier verifier(Messages messages) {
+    CheckpointVerifier verifier(ErrorOutput messages) {
         return trusting(signers, threshold, messages::note, CheckpointVerifier::new);
     }
 
-    /** Like {@link #verifier(Messages)}, for keys of any number of ledgers. */
-    Keyring keyring(Messages messages) {
+    /** Like {@link #verifier(ErrorOutput)}, for keys of any number of ledgers. */
+    Keyring keyring(ErrorOutput messages) {
         return trusting(signers, threshold, messages::note, Keyring::new);
     }
 
@@ -66,7 +66,7 @@ public final class TrustedKeys {
     }
 
     /** Like {@link #keyring}, for a check that also needs each key by itself. */
-    Signers signers(Messages messages) {
+    Signers signers(ErrorOutput messages) {
         return trusting(signers, threshold, messages::note, Signers::new);
     }
 

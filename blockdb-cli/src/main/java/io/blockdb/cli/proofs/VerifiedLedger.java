@@ -1,10 +1,10 @@
 package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
-import io.blockdb.cli.database.DatabaseSource;
+import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.database.EntryKey;
-import io.blockdb.cli.frame.Session;
-import io.blockdb.cli.output.Messages;
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.client.LedgerConflictException;
 import io.blockdb.client.ProvedReceipt;
 import io.blockdb.client.StaleCheckpointException;
@@ -18,9 +18,9 @@ import io.blockdb.proof.MerkleTree;
 import io.blockdb.proof.ProvedEntry;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.VerifierKey;
+import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Place;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -29,30 +29,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One ledger of a {@link VerifiedRead}: accepts a value only with a valid receipt, whose checkpoint continues the one
- * remembered for this user. Only this class and {@link LedgerMemory} load the client's classes for trusted ledgers, so
+ * remembered for this user. Only this class and {@link LedgerTrustStore} load the client's classes for trusted ledgers, so
  * that other commands start faster.
  *
  * <p>Threading: one thread; used once.
  */
 final class VerifiedLedger {
-    private final Session session;
-    private final DatabaseSource source;
+    private final CliSession session;
+    private final DatabaseProvider source;
     private final SigningSource signing;
-    private final LedgerMemory memory;
+    private final LedgerTrustStore memory;
     private final LedgerId ledgerId;
     private final TrustedLedger ledger;
 
-    VerifiedLedger(Session session, DatabaseSource source, LedgerMemory memory, CheckpointVerifier signers) {
+    VerifiedLedger(CliSession session, DatabaseProvider source, LedgerTrustStore memory, CheckpointVerifier signers) {
         this.session = session;
         this.source = source;
         this.signing = new SigningSource(source, session.messages());
         this.memory = memory;
         this.ledgerId = signers.origin().ledgerId();
-        this.ledger = new TrustedLedger(signers, memory.checkpoints(ledgerId), new Signed());
+        this.ledger = new TrustedLedger(signers, memory.checkpoints(ledgerId), new CheckpointSource());
     }
 
     /** Gets checkpoints and consistency proofs from the database. */
-    private final class Signed implements TrustedLedger.Source {
+    private final class CheckpointSource implements TrustedLedger.Source {
         @Override
         public Checkpoint checkpoint(long atLeast) {
             try {
@@ -100,14 +100,14 @@ final class VerifiedLedger {
                             entry.expiresAt(),
                             -1),
                     ledgerId.toString(),
-                    new Place(entry.height(), MerkleTree.leafHash(receipt.header()), entry.timestamp()),
+                    new BlockRef(entry.height(), MerkleTree.leafHash(receipt.header()), entry.timestamp()),
                     named != null && named.id().equals(entry.author())
                             ? named
                             : new Entry.Author(entry.author(), null));
         } catch (LedgerConflictException e) {
-            tell(e);
+            report(e);
         } catch (StaleCheckpointException | UnprovedException e) {
-            tell(e);
+            report(e);
         }
         return null;
     }
@@ -117,7 +117,7 @@ final class VerifiedLedger {
     }
 
     /** Where this ledger's proofs come from. */
-    DatabaseSource source() {
+    DatabaseProvider source() {
         return source;
     }
 
@@ -142,14 +142,14 @@ final class VerifiedLedger {
             check.run();
             return true;
         } catch (LedgerConflictException e) {
-            tell(e);
+            report(e);
         } catch (StaleCheckpointException | UnprovedException e) {
-            tell(e);
+            report(e);
         }
         return false;
     }
 
-    private void tell(RuntimeException e) {
+    private void report(RuntimeException e) {
         session.messages().error(e.getMessage() + ". Nothing is shown");
         if (e instanceof UnprovedException) {
             session.messages()
@@ -158,11 +158,12 @@ final class VerifiedLedger {
         }
     }
 
-    private void tell(LedgerConflictException e) throws IOException {
-        Messages messages = session.messages();
+    private void report(LedgerConflictException e) throws IOException {
+        ErrorOutput messages = session.messages();
         messages.error("the history of this ledger was changed: "
-                + Counts.format(e.remembered().treeSize(), "block")
-                + " were seen before, and the " + Counts.format(e.received().treeSize(), "block")
+                + CountFormat.format(e.remembered().treeSize(), "block")
+                + " were seen before, and the "
+                + CountFormat.format(e.received().treeSize(), "block")
                 + " that it has now do not continue them. Nothing is shown");
         messages.line(
                 "Either somebody rewrote the ledger, or an older backup was restored: ask whoever runs the database.");

@@ -3,10 +3,10 @@ package io.blockdb.cli.proofs;
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.DatabaseSource;
-import io.blockdb.cli.frame.RemoteSource;
-import io.blockdb.cli.frame.ServedShards;
-import io.blockdb.cli.frame.Session;
+import io.blockdb.cli.database.DatabaseProvider;
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
+import io.blockdb.cli.frame.RemoteShards;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.CheckpointVerifier;
 import io.blockdb.proof.Keyring;
@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread; used once.
  */
 public final class VerifiedRead {
-    private final Session session;
-    private final DatabaseSource source;
-    private final LedgerMemory memory;
-    private final @Nullable ServedShards shards;
+    private final CliSession session;
+    private final DatabaseProvider source;
+    private final LedgerTrustStore memory;
+    private final @Nullable RemoteShards shards;
 
     /** In the order of the shards. */
     private final List<LedgerId> ledgers;
@@ -43,12 +43,12 @@ public final class VerifiedRead {
     private final boolean firstContact;
 
     /** @param given verifier keys that the user trusts; may be empty */
-    public VerifiedRead(Session session, DatabaseSource source, List<String> given) throws IOException {
+    public VerifiedRead(CliSession session, DatabaseProvider source, List<String> given) throws IOException {
         this.session = session;
         this.source = source;
-        this.memory = LedgerMemory.of(session.streams());
+        this.memory = LedgerTrustStore.of(session.streams());
         List<VerifierKey> named = named(source);
-        this.shards = ServedShards.of(source);
+        this.shards = RemoteShards.of(source);
         this.ledgers = shards == null
                 ? List.of(named.get(0).origin().ledgerId())
                 : shards.layout().ledgers();
@@ -79,7 +79,7 @@ public final class VerifiedRead {
 
     /** Refuses a server that serves another ledger than before: it could hide a changed history that way. */
     private void checkServer() throws IOException {
-        if (source instanceof RemoteSource remote) {
+        if (source instanceof RemoteDatabaseProvider remote) {
             LedgerId before = memory.ledgerOf(remote.address());
             if (before != null && !before.equals(ledgers.get(0))) {
                 throw new IOException(
@@ -91,7 +91,7 @@ public final class VerifiedRead {
     }
 
     /** The keys that a ledger lists. */
-    private static List<VerifierKey> named(DatabaseSource ledger) throws IOException {
+    private static List<VerifierKey> named(DatabaseProvider ledger) throws IOException {
         List<VerifierKey> named =
                 ledger.reading(Database::keys).stream().map(LedgerKey::key).toList();
         if (named.isEmpty()) {
@@ -144,8 +144,8 @@ public final class VerifiedRead {
         if (shards == null) {
             return verified(0, source);
         }
-        DatabaseSource first = signedByTrusted(shards, 0);
-        ServedShards signed = ServedShards.of(first);
+        DatabaseProvider first = signedByTrusted(shards, 0);
+        RemoteShards signed = RemoteShards.of(first);
         if (signed == null || !signed.layout().equals(shards.layout())) {
             throw new IOException("the server has given two different layouts of its shards. Nothing is shown");
         }
@@ -161,11 +161,11 @@ public final class VerifiedRead {
     }
 
     /** If the member that answers may sign with a key that is not trusted, all members of the shard are asked. */
-    private DatabaseSource signedByTrusted(ServedShards served, int shard) throws IOException {
+    private DatabaseProvider signedByTrusted(RemoteShards served, int shard) throws IOException {
         return trusted.containsAll(named(served.shard(shard))) ? served.shard(shard) : served.cosigned(shard);
     }
 
-    private VerifiedLedger verified(int shard, DatabaseSource ledger) {
+    private VerifiedLedger verified(int shard, DatabaseProvider ledger) {
         try {
             Signer signer = new Signer(keys(ledgers.get(shard)));
             return new VerifiedLedger(session, ledger, memory, new CheckpointVerifier(List.of(signer), 1));
@@ -194,7 +194,7 @@ public final class VerifiedRead {
                                 + " with the one that its owner gives you: " + keys.get(keys.size() - 1));
             }
         }
-        if (source instanceof RemoteSource remote && memory.ledgerOf(remote.address()) == null) {
+        if (source instanceof RemoteDatabaseProvider remote && memory.ledgerOf(remote.address()) == null) {
             memory.rememberLedger(remote.address(), ledgers.get(0));
         }
     }

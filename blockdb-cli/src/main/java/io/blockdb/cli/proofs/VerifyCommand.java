@@ -3,14 +3,14 @@ package io.blockdb.cli.proofs;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Verification;
-import io.blockdb.cli.frame.Attached;
+import io.blockdb.cli.frame.AttachedValueCheck;
 import io.blockdb.cli.frame.BaseCommand;
-import io.blockdb.cli.frame.RemoteSource;
+import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.frame.TableOption;
+import io.blockdb.cli.output.DurationText;
 import io.blockdb.cli.output.ExitCode;
 import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
-import io.blockdb.cli.output.TimeTaken;
 import io.blockdb.db.RootClaim;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyProgress;
@@ -22,13 +22,13 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.VerifierKey;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
-import io.blockdb.text.Limits;
 import io.blockdb.text.Sizes;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import io.blockdb.text.UsageException;
+import io.blockdb.text.WriteLimits;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -85,7 +85,7 @@ public final class VerifyCommand extends BaseCommand {
     @Option(
             names = {"-t", "--table"},
             paramLabel = TableOption.LABEL,
-            preprocessor = Attached.class,
+            preprocessor = AttachedValueCheck.class,
             description = "Check the entries and the index of one table only.")
     private @Nullable String table;
 
@@ -145,7 +145,7 @@ public final class VerifyCommand extends BaseCommand {
         if (repair) {
             if (!report.valid()) {
                 out().flush();
-                tell(report);
+                printReport(report);
             }
             VerifyScope whole = VerifyScope.ALL.withClaims(claims());
             return new RepairRun(root(), copy, format).run(report, () -> verify(whole), this::show);
@@ -163,7 +163,7 @@ public final class VerifyCommand extends BaseCommand {
         }
         out().flush();
         if (!report.valid()) {
-            tell(report);
+            printReport(report);
         }
         if (format == OutputFormat.TABLE) {
             report.notes().forEach(note -> messages().note(Text.printable(note)));
@@ -187,10 +187,10 @@ public final class VerifyCommand extends BaseCommand {
     private static String counts(VerifyReport report, VerifyScope scope) {
         return "%s, %s, %s read in %s"
                 .formatted(
-                        Counts.format(report.blocks(), "block"),
-                        scope.quick() ? "no entries" : Counts.format(report.entries(), "entry"),
+                        CountFormat.format(report.blocks(), "block"),
+                        scope.quick() ? "no entries" : CountFormat.format(report.entries(), "entry"),
                         Sizes.format(report.bytes()),
-                        TimeTaken.format(report.micros()));
+                        DurationText.format(report.micros()));
     }
 
     private void checkRepair() throws IOException {
@@ -212,7 +212,7 @@ public final class VerifyCommand extends BaseCommand {
         }
     }
 
-    private void tell(VerifyReport report) {
+    private void printReport(VerifyReport report) {
         messages().line(messages().style().bad("✗") + " Blockchain integrity verification failed");
         show(report);
     }
@@ -224,7 +224,7 @@ public final class VerifyCommand extends BaseCommand {
         }
         long more = failures.size() - FAILURES_SHOWN + report.failuresOmitted();
         if (more > 0) {
-            messages().line("  and %s more".formatted(Counts.format(more)));
+            messages().line("  and %s more".formatted(CountFormat.format(more)));
         }
     }
 
@@ -260,7 +260,7 @@ public final class VerifyCommand extends BaseCommand {
         TableName name = of == null ? session().table() : TableNames.parse(of);
         if (only != null) {
             scope = scope.withKey(
-                    name, Limits.key((keyEncoding == null ? Encoding.TEXT : keyEncoding).decode("KEY", only)));
+                    name, WriteLimits.key((keyEncoding == null ? Encoding.TEXT : keyEncoding).decode("KEY", only)));
         } else if (of != null) {
             scope = scope.withTable(name);
         }
@@ -289,9 +289,9 @@ public final class VerifyCommand extends BaseCommand {
     }
 
     private Verification verifyAll(VerifyScope scope) throws IOException {
-        if (database() instanceof RemoteSource) {
+        if (database() instanceof RemoteDatabaseProvider) {
             try {
-                return RemoteSource.required(root(), "verify").verify(scope);
+                return RemoteDatabaseProvider.required(root(), "verify").verify(scope);
             } catch (IllegalArgumentException e) {
                 throw new UsageException("--from: " + e.getMessage());
             }
@@ -348,7 +348,7 @@ public final class VerifyCommand extends BaseCommand {
                 double seconds = (System.nanoTime() - begin) / 1e9;
                 if (bar.due()) {
                     String rate = seconds < 0.5 ? "" : ", " + Sizes.format((long) (done / seconds)) + "/s";
-                    bar.showWithTimeLeft(done, total, Counts.format(blocks, "block") + rate);
+                    bar.showWithTimeLeft(done, total, CountFormat.format(blocks, "block") + rate);
                 }
             });
         } catch (IllegalArgumentException e) {

@@ -1,6 +1,6 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.anchors.EndorsedNotes;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Cosignature;
@@ -39,7 +39,7 @@ record WitnessEvidence(WitnessPolicy policy, List<URI> addresses) {
         }
         String refusal = "";
         boolean met = false;
-        for (Anchored each : audit.ledger().newest()) {
+        for (AnchoredCheckpoint each : audit.ledger().newest()) {
             Checkpoint cosigned = EndorsedNotes.covering(List.of(each), 0, new Wanted(true, false));
             try {
                 if (cosigned != null) {

@@ -1,11 +1,11 @@
 package io.blockdb.cli.remote;
 
-import io.blockdb.anchors.Acceptance;
-import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.AnchorAcceptance;
+import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.base.LedgerId;
-import io.blockdb.client.wire.Call;
-import io.blockdb.client.wire.Fields;
-import io.blockdb.client.wire.Request;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ApiRequest;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
@@ -17,38 +17,38 @@ public final class AnchorCalls {
     private AnchorCalls() {}
 
     /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
-    public static Call<List<Checkpoint>> heads() {
-        return Request.get("/api/v1/ledger/checkpoints")
+    public static ApiCall<List<Checkpoint>> heads() {
+        return ApiRequest.get("/api/v1/ledger/checkpoints")
                 .slow()
                 .reading(all -> all.objects("checkpoints", each -> Checkpoint.parse(each.text("checkpoint"))));
     }
 
     /** The newest checkpoint of each anchor. */
-    public static Call<List<Anchored>> newest(LedgerId ledger) {
+    public static ApiCall<List<AnchoredCheckpoint>> newest(LedgerId ledger) {
         return records(ledger, "newest", Long.MAX_VALUE);
     }
 
     /** A page of the time stamps of more than {@code after} blocks. */
-    public static Call<List<Anchored>> stamps(LedgerId ledger, long after) {
+    public static ApiCall<List<AnchoredCheckpoint>> stamps(LedgerId ledger, long after) {
         return records(ledger, "stamps", after);
     }
 
-    private static Call<List<Anchored>> records(LedgerId ledger, String field, long after) {
-        return Request.get("/api/v1/ledger/anchors")
+    private static ApiCall<List<AnchoredCheckpoint>> records(LedgerId ledger, String field, long after) {
+        return ApiRequest.get("/api/v1/ledger/anchors")
                 .with("after", after)
                 .reading(all -> all.objects(field, AnchorCalls::anchored))
                 .in(ledger);
     }
 
-    private static Anchored anchored(Fields fields) throws IOException, MalformedException {
-        return new Anchored(
+    private static AnchoredCheckpoint anchored(ResponseFields fields) throws IOException, MalformedException {
+        return new AnchoredCheckpoint(
                 Checkpoint.parse(fields.text("checkpoint")), fields.objects("accepted_by", AnchorCalls::acceptance));
     }
 
-    private static Acceptance acceptance(Fields fields) throws IOException, MalformedException {
+    private static AnchorAcceptance acceptance(ResponseFields fields) throws IOException, MalformedException {
         try {
-            return new Acceptance(
-                    Acceptance.Kind.valueOf(fields.text("kind").toUpperCase(Locale.ROOT)),
+            return new AnchorAcceptance(
+                    AnchorAcceptance.Kind.valueOf(fields.text("kind").toUpperCase(Locale.ROOT)),
                     fields.text("anchor"),
                     fields.text("address_hash"),
                     fields.number("time"),

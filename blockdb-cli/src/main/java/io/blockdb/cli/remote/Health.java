@@ -1,8 +1,8 @@
 package io.blockdb.cli.remote;
 
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.Call;
-import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.Clocks;
 import java.io.IOException;
 import java.util.List;
@@ -36,16 +36,16 @@ public record Health(
      * The time of the server's clock or of its newest block, whichever is later. If an older server reports neither,
      * the time of this machine.
      */
-    private static long time(Fields fields) throws IOException {
+    private static long time(ResponseFields fields) throws IOException {
         if (!fields.has("clock")) {
             return Clocks.now(0).time();
         }
-        Fields clock = fields.object("clock");
+        ResponseFields clock = fields.object("clock");
         return Math.max(clock.number("time"), clock.number("newest_block"));
     }
 
     /** Asks a server for its state, healthy or not. */
-    public static Call<Health> call() {
+    public static ApiCall<Health> call() {
         return AdminCalls.report("/health")
                 .map(fields -> new Health(
                         fields.text("status"),

@@ -1,8 +1,8 @@
 package io.blockdb.cli.remote;
 
-import io.blockdb.client.wire.Selection;
-import io.blockdb.service.Entries;
+import io.blockdb.client.wire.PagedQuery;
 import io.blockdb.service.Entry;
+import io.blockdb.service.ScanCursor;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time.
  */
-public final class PagedEntries implements Entries {
+public final class PagedEntries implements ScanCursor {
     private final Pages pages;
     private List<Entry> page = List.of();
     private int next;
@@ -24,7 +24,7 @@ public final class PagedEntries implements Entries {
     @FunctionalInterface
     public interface Pages {
         /** The page of a cursor, or with null the first one. */
-        Selection.Page fetch(@Nullable String cursor) throws IOException;
+        PagedQuery.Page fetch(@Nullable String cursor) throws IOException;
     }
 
     /** Entries that begin before the first page. */
@@ -38,7 +38,7 @@ public final class PagedEntries implements Entries {
             if (begun && cursor == null) {
                 return false;
             }
-            Selection.Page fetched = pages.fetch(cursor);
+            PagedQuery.Page fetched = pages.fetch(cursor);
             if (begun && Objects.equals(cursor, fetched.cursor())) {
                 throw new IOException("the listing makes no progress: the server returned the same cursor again");
             }

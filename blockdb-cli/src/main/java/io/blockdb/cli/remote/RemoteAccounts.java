@@ -12,18 +12,18 @@ import java.util.List;
 record RemoteAccounts(RemoteStore server) implements Accounts {
     @Override
     public List<Principal> principals() throws IOException {
-        return server.ask(AccountCalls.principals());
+        return server.execute(AccountCalls.principals());
     }
 
     @Override
     public List<ApiToken> tokens() throws IOException {
-        return server.ask(AccountCalls.tokens());
+        return server.execute(AccountCalls.tokens());
     }
 
     /** Adds the grants one by one. If this is interrupted, the principal has too few rights, but never too many. */
     @Override
     public Principal add(String name, List<Grant> grants) throws IOException {
-        Principal added = server.ask(AccountCalls.add(name, grants.isEmpty() ? null : grants.get(0)));
+        Principal added = server.execute(AccountCalls.add(name, grants.isEmpty() ? null : grants.get(0)));
         return grants.size() < 2 ? added : change(added.id(), grants.subList(1, grants.size()), List.of());
     }
 
@@ -31,10 +31,10 @@ record RemoteAccounts(RemoteStore server) implements Accounts {
     public Principal change(String id, List<Grant> granted, List<Grant> revoked) throws IOException {
         Principal after = null;
         for (Grant grant : granted) {
-            after = server.ask(AccountCalls.grant(id, grant));
+            after = server.execute(AccountCalls.grant(id, grant));
         }
         for (Grant grant : revoked) {
-            after = server.ask(AccountCalls.revoke(id, grant));
+            after = server.execute(AccountCalls.revoke(id, grant));
         }
         if (after == null) {
             throw new IllegalArgumentException("no role is granted or revoked");
@@ -44,21 +44,21 @@ record RemoteAccounts(RemoteStore server) implements Accounts {
 
     @Override
     public void remove(String id) throws IOException {
-        server.ask(AccountCalls.remove(id));
+        server.execute(AccountCalls.remove(id));
     }
 
     @Override
     public void setPassword(String id, char[] password) throws IOException {
-        server.ask(AccountCalls.setPassword(id, password));
+        server.execute(AccountCalls.setPassword(id, password));
     }
 
     @Override
-    public Issued createToken(String id, String label, long lifetimeSeconds) throws IOException {
-        return server.ask(AccountCalls.createToken(id, label, lifetimeSeconds, Issued::new));
+    public IssuedToken createToken(String id, String label, long lifetimeSeconds) throws IOException {
+        return server.execute(AccountCalls.createToken(id, label, lifetimeSeconds, IssuedToken::new));
     }
 
     @Override
     public void revokeToken(ApiToken token) throws IOException {
-        server.ask(AccountCalls.revokeToken(token.id()));
+        server.execute(AccountCalls.revokeToken(token.id()));
     }
 }

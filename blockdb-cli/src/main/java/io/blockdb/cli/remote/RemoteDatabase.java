@@ -4,20 +4,20 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Accounts;
 import io.blockdb.cli.database.Database;
+import io.blockdb.cli.database.DatabaseStatistics;
 import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.database.ErasedValue;
-import io.blockdb.cli.database.Figures;
 import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.database.Verification;
 import io.blockdb.client.wire.AccountCalls;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ApiConnection;
+import io.blockdb.client.wire.ApiRequest;
 import io.blockdb.client.wire.CallException;
-import io.blockdb.client.wire.Connection;
 import io.blockdb.client.wire.EntryCalls;
-import io.blockdb.client.wire.Fields;
 import io.blockdb.client.wire.ProofCalls;
-import io.blockdb.client.wire.Request;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
 import io.blockdb.db.CopyProgress;
@@ -36,7 +36,7 @@ import io.blockdb.proof.ShardLayout;
 import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
-import io.blockdb.service.Detail;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Store;
@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RemoteDatabase implements Database {
     private final UrlTransport transport;
-    private final Connection connection;
+    private final ApiConnection connection;
     private final ProofCalls proofs;
     private final RemoteStore store;
     private @Nullable String author;
@@ -67,10 +67,10 @@ public final class RemoteDatabase implements Database {
 
     /** Creates the database of some servers. Nothing is sent yet. */
     public RemoteDatabase(UrlTransport transport) {
-        this(transport, new Connection(transport.servers(), transport), ProofCalls.USUAL);
+        this(transport, new ApiConnection(transport.servers(), transport), ProofCalls.USUAL);
     }
 
-    private RemoteDatabase(UrlTransport transport, Connection connection, ProofCalls proofs) {
+    private RemoteDatabase(UrlTransport transport, ApiConnection connection, ProofCalls proofs) {
         this.transport = transport;
         this.connection = connection;
         this.proofs = proofs;
@@ -93,17 +93,17 @@ public final class RemoteDatabase implements Database {
 
     /** The newest checkpoint that carries what is wanted. */
     public Checkpoint endorsed(Wanted wanted) throws IOException {
-        return ask(proofs.wanting(wanted).checkpoint(0));
+        return execute(proofs.wanting(wanted).checkpoint(0));
     }
 
     /** Sends a call, and reports a refusal as the engine would. */
-    public <T> T ask(Call<T> call) throws IOException {
-        return store.ask(call);
+    public <T> T execute(ApiCall<T> call) throws IOException {
+        return store.execute(call);
     }
 
     /** The host and port of the server, for messages. */
-    public String place() {
-        return Connection.place(connection.server());
+    public String hostAndPort() {
+        return ApiConnection.hostAndPort(connection.server());
     }
 
     /** The address of the first server. What is remembered about the ledger is stored under it. */
@@ -117,13 +117,13 @@ public final class RemoteDatabase implements Database {
     }
 
     /** The fields of a report such as {@code /cluster/status}, whether the server is healthy or not. */
-    public Map<String, Object> tell(String path) throws IOException {
-        return ask(AdminCalls.report(path)).asMap();
+    public Map<String, Object> fetchReport(String path) throws IOException {
+        return execute(AdminCalls.report(path)).asMap();
     }
 
     /** Watches entries as they are written. The function makes the request that goes on after an event. */
-    public Watching watch(Function<@Nullable String, Request> request, UrlTransport.Pause pause) {
-        return new Watching(transport, connection, request, pause);
+    public RemoteWatch watch(Function<@Nullable String, ApiRequest> request, UrlTransport.Sleeper pause) {
+        return new RemoteWatch(transport, connection, request, pause);
     }
 
     @Override
@@ -134,7 +134,7 @@ public final class RemoteDatabase implements Database {
     @Override
     public String author() throws IOException {
         if (author == null) {
-            author = ask(AccountCalls.caller().orEmpty(ErrorCode.values())).orElse("");
+            author = execute(AccountCalls.caller().orEmpty(ErrorCode.values())).orElse("");
         }
         return author;
     }
@@ -146,14 +146,14 @@ public final class RemoteDatabase implements Database {
 
     @Override
     public List<IndexInfo> indexes() throws IOException {
-        return ask(AdminCalls.indexes());
+        return execute(AdminCalls.indexes());
     }
 
     @Override
     public ErasedValue erase(
             TableName table, byte[] key, long sequence, String reason, String named, @Nullable Duration patience)
             throws IOException {
-        return ask(AdminCalls.erase(table, key, sequence, reason, patience)
+        return execute(AdminCalls.erase(table, key, sequence, reason, patience)
                 .map(done -> new ErasedValue(
                         AdminCalls.commit(done),
                         new ErasureCopies(paths(done, "quarantined_copies"), paths(done, "backups")),
@@ -161,20 +161,20 @@ public final class RemoteDatabase implements Database {
                                 "members",
                                 each -> new ErasedValue.Member(
                                         each.text("id"),
-                                        each.truth("reachable"),
-                                        each.truth("overwritten"),
-                                        each.truth("log_purged"))),
-                        done.has("backup_pending") ? done.truth("backup_pending") : null)));
+                                        each.isTrue("reachable"),
+                                        each.isTrue("overwritten"),
+                                        each.isTrue("log_purged"))),
+                        done.has("backup_pending") ? done.isTrue("backup_pending") : null)));
     }
 
-    private static List<Path> paths(Fields done, String name) throws IOException {
+    private static List<Path> paths(ResponseFields done, String name) throws IOException {
         return done.items(name, String.class).stream().map(Path::of).toList();
     }
 
     @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
         for (LedgerId ledger : ledgers()) {
-            for (Erasure erasure : ask(AdminCalls.erasures(pendingOnly).in(ledger))) {
+            for (Erasure erasure : execute(AdminCalls.erasures(pendingOnly).in(ledger))) {
                 visitor.erasure(erasure);
             }
         }
@@ -198,7 +198,7 @@ public final class RemoteDatabase implements Database {
         byte[] key = ShardLayout.KEY.getBytes(StandardCharsets.UTF_8);
         return !spansShards()
                 ? Collections.singletonList(null)
-                : ask(EntryCalls.get(ShardLayout.TABLE, key, null, Detail.VALUE)
+                : execute(EntryCalls.get(ShardLayout.TABLE, key, null, EntryDetail.VALUE)
                         .map(layout -> ShardLayout.parse(
                                         Objects.requireNonNull(layout.revision().value()))
                                 .ledgers()));
@@ -214,25 +214,25 @@ public final class RemoteDatabase implements Database {
     }
 
     @Override
-    public Figures figures() throws IOException {
-        return ask(AdminCalls.stats().map(StatsAnswer::figures));
+    public DatabaseStatistics statistics() throws IOException {
+        return execute(AdminCalls.stats().map(StatsResponseParser::statistics));
     }
 
     /** Makes the server verify its ledger, or all shards of its cluster. */
     public Verification verify(VerifyScope scope) throws IOException {
-        return ask(AdminCalls.verify(scope, null).in(proofs.ledger()).map(VerifyAnswer::read));
+        return execute(AdminCalls.verify(scope, null).in(proofs.ledger()).map(VerifyResponseParser::read));
     }
 
     // ---- Signing and proving
 
     @Override
     public @Nullable Checkpoint newestCheckpoint() throws IOException {
-        return ask(proofs.checkpoint(0).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
+        return execute(proofs.checkpoint(0).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
     }
 
     @Override
     public Checkpoint checkpoint() throws IOException {
-        return ask(proofs.checkpoint(height() + 1));
+        return execute(proofs.checkpoint(height() + 1));
     }
 
     @Override
@@ -244,7 +244,7 @@ public final class RemoteDatabase implements Database {
     public Receipt receipt(EntryKey entry) throws IOException {
         TableName table = entry.table();
         byte[] key = entry.key();
-        Receipt receipt = ask(
+        Receipt receipt = execute(
                 table == null || key == null
                         ? proofs.receipt(entry.sequence())
                         : proofs.receipt(table, key, entry.sequence()));
@@ -256,13 +256,13 @@ public final class RemoteDatabase implements Database {
 
     /** The receipt of the layout; null without shards. */
     public @Nullable Receipt layout() throws IOException {
-        return ask(proofs.layout()).orElse(null);
+        return execute(proofs.layout()).orElse(null);
     }
 
     /** The bundle of a transaction; null if no ledger has its commit. */
     public @Nullable Bundle bundle(String transaction) throws IOException {
         Bundle bundle =
-                ask(proofs.bundle(transaction).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
+                execute(proofs.bundle(transaction).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
         String found = bundle == null
                 ? transaction
                 : new String(bundle.parts().get(0).outcome().key(), StandardCharsets.UTF_8);
@@ -273,27 +273,27 @@ public final class RemoteDatabase implements Database {
     }
 
     private IOException invalid(String proof, String why) {
-        return new IOException(place() + " returned an invalid " + proof + ": " + why);
+        return new IOException(hostAndPort() + " returned an invalid " + proof + ": " + why);
     }
 
     @Override
     public StateProof prove(StateQuestion question) throws IOException {
-        return ask(proofs.state(question, ProvedTables.LIMIT_MAX));
+        return execute(proofs.state(question, ProvedTables.LIMIT_MAX));
     }
 
     @Override
     public ConsistencyProof consistency(long from, long to) throws IOException {
-        return ask(proofs.consistency(from, to)).proof();
+        return execute(proofs.consistency(from, to)).proof();
     }
 
     @Override
     public List<LedgerKey> keys() throws IOException {
-        return ask(proofs.keys());
+        return execute(proofs.keys());
     }
 
     @Override
     public KeyRotation rotateKey(boolean lost) throws IOException {
-        return ask(proofs.rotateKey(lost));
+        return execute(proofs.rotateKey(lost));
     }
 
     /**
@@ -310,7 +310,7 @@ public final class RemoteDatabase implements Database {
                     "a server writes backups to its own backup_dir: give a name, not the path " + directory);
         }
         try {
-            return ask(AdminCalls.backup(directory.toString()));
+            return execute(AdminCalls.backup(directory.toString()));
         } catch (CallException e) {
             throw e.code() == ErrorCode.CONFLICT ? new NotAllowedException(String.valueOf(e.getMessage())) : e;
         }

@@ -4,26 +4,26 @@ import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
 import io.blockdb.base.TimeText;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.ApiCall;
 import io.blockdb.client.wire.CallException;
 import io.blockdb.client.wire.EntryCalls;
-import io.blockdb.client.wire.Selection;
+import io.blockdb.client.wire.PagedQuery;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Hold;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
-import io.blockdb.service.At;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Matches;
 import io.blockdb.service.Moment;
 import io.blockdb.service.NoSuchMomentException;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreScan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -56,22 +56,22 @@ final class RemoteMoment implements Moment {
         this.cut = cut;
     }
 
-    static RemoteMoment of(RemoteStore store, @Nullable LedgerId ledger, At at) throws IOException {
+    static RemoteMoment of(RemoteStore store, @Nullable LedgerId ledger, ReadPoint at) throws IOException {
         Cut cut = at.cut();
         Long micros = at.micros();
         RemoteMoment moment = new RemoteMoment(store, ledger, cut);
         if (micros != null) {
-            moment.cut =
-                    moment.ask(EntryCalls.tables(TimeText.of(micros), false)).cut();
+            moment.cut = moment.execute(EntryCalls.tables(TimeText.of(micros), false))
+                    .cut();
         } else if (cut != null && cut.hasShards()) {
             EntryCalls.Tables unused = moment.listTables(false);
         }
         return moment;
     }
 
-    private <T> T ask(Call<T> call) throws IOException {
+    private <T> T execute(ApiCall<T> call) throws IOException {
         try {
-            return store.ask(call.in(ledger));
+            return store.execute(call.in(ledger));
         } catch (CallException e) {
             if (e.code() == ErrorCode.NOT_FOUND && !isAbsentKey(e)) {
                 throw new NoSuchMomentException(new IllegalArgumentException(e.getMessage(), e));
@@ -97,7 +97,7 @@ final class RemoteMoment implements Moment {
     }
 
     private EntryCalls.Tables listTables(boolean sizes) throws IOException {
-        EntryCalls.Tables tables = ask(EntryCalls.tables(cut, sizes));
+        EntryCalls.Tables tables = execute(EntryCalls.tables(cut, sizes));
         fix(tables.cut());
         return tables;
     }
@@ -120,20 +120,20 @@ final class RemoteMoment implements Moment {
 
     @Override
     public List<Hold> holds() throws IOException {
-        return ask(AdminCalls.holds(cut));
+        return execute(AdminCalls.holds(cut));
     }
 
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         try {
-            return ask(EntryCalls.get(table, key, at(table), detail));
+            return execute(EntryCalls.get(table, key, at(table), detail));
         } catch (CallException e) {
             if (isAbsentKey(e)) {
                 return null;
             }
             throw e;
         } catch (ErasedException erased) {
-            return RemoteTx.erased(erased, () -> scan(Scan.of(table, only(key), detail)));
+            return RemoteTx.erased(erased, () -> scan(StoreScan.of(table, only(key), detail)));
         }
     }
 
@@ -150,8 +150,8 @@ final class RemoteMoment implements Moment {
     public List<@Nullable Revision> getAll(TableName table, List<byte[]> keys) throws IOException {
         List<@Nullable Revision> all = new ArrayList<>();
         while (all.size() < keys.size()) {
-            Entries entries =
-                    scan(Scan.of(table, through(keys.get(all.size()), keys.get(keys.size() - 1)), Detail.VALUE));
+            ScanCursor entries = scan(
+                    StoreScan.of(table, through(keys.get(all.size()), keys.get(keys.size() - 1)), EntryDetail.VALUE));
             for (int others = 0; all.size() < keys.size() && others < FIRST_PAGE; others++) {
                 Revision listed = entries.next() ? entries.entry().revision() : null;
                 while (all.size() < keys.size()) {
@@ -168,23 +168,24 @@ final class RemoteMoment implements Moment {
     }
 
     /** Asks for a page of a length, or for one of the usual length if the server refuses so long a page. */
-    private Selection.Page page(Function<@Nullable Integer, Call<Selection.Page>> call, int length) throws IOException {
-        Selection.Page page;
+    private PagedQuery.Page page(Function<@Nullable Integer, ApiCall<PagedQuery.Page>> call, int length)
+            throws IOException {
+        PagedQuery.Page page;
         try {
-            page = ask(call.apply(Math.min(length, Selection.PAGE_MAX)));
+            page = execute(call.apply(Math.min(length, PagedQuery.PAGE_MAX)));
         } catch (IllegalArgumentException e) {
-            page = ask(call.apply(null));
+            page = execute(call.apply(null));
         }
         fix(page.cut());
         return page;
     }
 
     @Override
-    public Entries scan(Scan scan) {
-        Selection listing = Selection.scan(scan.table(), scan.range(), scan.reverse(), scan.expired());
+    public ScanCursor scan(StoreScan scan) {
+        PagedQuery listing = PagedQuery.scan(scan.table(), scan.range(), scan.reverse(), scan.expired());
         return new PagedEntries(cursor -> page(
                 limit -> listing.page(scan.detail(), at(scan.table()), cursor, limit),
-                cursor == null ? Math.max(1, Math.min(scan.expected(), FIRST_PAGE)) : Selection.PAGE_MAX));
+                cursor == null ? Math.max(1, Math.min(scan.expected(), FIRST_PAGE)) : PagedQuery.PAGE_MAX));
     }
 
     @Override
@@ -193,7 +194,8 @@ final class RemoteMoment implements Moment {
         String cursor = null;
         do {
             goingOn.run();
-            Selection.Page part = ask(Selection.scan(table, range, false, false).count(at(table), cursor));
+            PagedQuery.Page part =
+                    execute(PagedQuery.scan(table, range, false, false).count(at(table), cursor));
             fix(part.cut());
             count += part.count();
             cursor = part.cursor();
@@ -203,24 +205,25 @@ final class RemoteMoment implements Moment {
 
     /** A position is the number of entries or groups to leave out, a space, and the cursor of their page. */
     @Override
-    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
         goingOn.run();
-        Selection listing = Selection.find(query);
+        PagedQuery listing = PagedQuery.find(query);
         if (query.isCounting() && !query.isGrouped()) {
-            return matches(ask(listing.count(at(query.table()), null)), List.of(), List.of());
+            return matches(execute(listing.count(at(query.table()), null)), List.of(), List.of());
         }
         byte[] after = query.after();
         String[] position = (after == null ? "0 " : new String(after, StandardCharsets.UTF_8)).split(" ", 2);
         int seen = Integer.parseInt(position[0]);
         String cursor = position[position.length - 1];
-        Selection.Page page = page(
+        PagedQuery.Page page = page(
                 limit -> listing.page(detail, at(query.table()), cursor.isEmpty() ? null : cursor, limit),
                 seen + query.limit());
-        List<Matches.Hit> hits = new ArrayList<>();
+        List<SearchResultPage.Hit> hits = new ArrayList<>();
         for (int i = seen; i < page.entries().size(); i++) {
             Entry entry = page.entries().get(i);
             Revision revision = entry.revision();
-            hits.add(new Matches.Hit(revision.key(), revision.sequence(), position(i + 1, cursor), () -> entry));
+            hits.add(new SearchResultPage.Hit(
+                    revision.key(), revision.sequence(), position(i + 1, cursor), () -> entry));
         }
         List<Hits.Group> groups = new ArrayList<>();
         for (int i = seen; i < page.groups().size(); i++) {
@@ -230,9 +233,10 @@ final class RemoteMoment implements Moment {
         return matches(page, hits, groups);
     }
 
-    private static Matches matches(Selection.Page page, List<Matches.Hit> hits, List<Hits.Group> groups) {
+    private static SearchResultPage matches(
+            PagedQuery.Page page, List<SearchResultPage.Hit> hits, List<Hits.Group> groups) {
         String next = page.cursor();
-        return new Matches(
+        return new SearchResultPage(
                 hits,
                 next == null ? null : position(0, next),
                 hits.isEmpty() ? page.count() : hits.size(),
@@ -253,7 +257,7 @@ final class RemoteMoment implements Moment {
         boolean spread = fixed != null && fixed.hasShards() && !table.isSystem();
         long lastSequence = spread ? sequenceOf(table, key) : Long.MAX_VALUE;
         long lastHeight = fixed == null || spread ? Long.MAX_VALUE : fixed.height(0);
-        Entries all =
+        ScanCursor all =
                 new PagedEntries(cursor -> page(limit -> EntryCalls.history(table, key, cursor, limit), HISTORY_PAGE));
         List<Entry> revisions = new ArrayList<>();
         long bytes = 0;
@@ -283,7 +287,7 @@ final class RemoteMoment implements Moment {
      * the cut may write the key in a later block.
      */
     private long sequenceOf(TableName table, byte[] key) throws IOException {
-        Entries found = scan(new Scan(table, only(key), Detail.KEY, false, true, 1));
+        ScanCursor found = scan(new StoreScan(table, only(key), EntryDetail.KEY, false, true, 1));
         return found.next() ? found.sequence() : -1;
     }
 }

@@ -2,24 +2,24 @@ package io.blockdb.cli.remote;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.Call;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ApiConnection;
 import io.blockdb.client.wire.CallException;
-import io.blockdb.client.wire.Connection;
-import io.blockdb.client.wire.Errand;
-import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.CancellableOperation;
+import io.blockdb.client.wire.IdempotentWriter;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.client.wire.TxCalls;
 import io.blockdb.client.wire.Write;
-import io.blockdb.client.wire.Writer;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
 import io.blockdb.db.Operation;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.service.At;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -39,43 +39,43 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread. Reads wait for the server in the thread that calls them.
  */
 public final class RemoteStore implements Store {
-    private final Connection connection;
+    private final ApiConnection connection;
     private final @Nullable LedgerId ledger;
-    private final Writer writer = new Writer();
+    private final IdempotentWriter writer = new IdempotentWriter();
 
     /** @param ledger the only ledger to read, or null for the whole database */
-    public RemoteStore(Connection connection, @Nullable LedgerId ledger) {
+    public RemoteStore(ApiConnection connection, @Nullable LedgerId ledger) {
         this.connection = connection;
         this.ledger = ledger;
     }
 
     /** Sends a call, and waits for its result. */
-    public <T> T ask(Call<T> call) throws IOException {
+    public <T> T execute(ApiCall<T> call) throws IOException {
         try {
-            return Task.await(errand().send(call));
+            return Task.await(newOperation().send(call));
         } catch (CallException e) {
-            throw Refusal.of(e);
+            throw RefusalTranslator.of(e);
         }
     }
 
-    Errand errand() {
-        return new Errand(connection);
+    CancellableOperation newOperation() {
+        return new CancellableOperation(connection);
     }
 
     /** A write that fails as one of the engine does. */
     static <T> CompletableFuture<T> refusing(CompletableFuture<T> write) {
         return write.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                Task.cause(failure) instanceof CallException refusal ? Refusal.ofWrite(refusal) : failure));
+                Task.cause(failure) instanceof CallException refusal ? RefusalTranslator.ofWrite(refusal) : failure));
     }
 
     /** A condition must be on a key that the batch writes. */
     @Override
-    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) {
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
         return Task.start(() -> {
             List<Write> writes = writes(batch);
             byte[] id = batch.requestId();
             String key = id == null ? null : new String(id, StandardCharsets.US_ASCII);
-            return refusing(writer.send(errand(), Writer.call(writes, false), writes, key))
+            return refusing(writer.send(newOperation(), IdempotentWriter.call(writes, false), writes, key))
                     .thenApplyAsync(written -> written, answers);
         });
     }
@@ -110,7 +110,7 @@ public final class RemoteStore implements Store {
 
     /** Every read is linearizable. The first read finds out whether there is a block of a height. */
     @Override
-    public CompletableFuture<Moment> read(At at) {
+    public CompletableFuture<Moment> read(ReadPoint at) {
         try {
             return CompletableFuture.completedFuture(RemoteMoment.of(this, ledger, at));
         } catch (IOException | RuntimeException e) {
@@ -120,18 +120,18 @@ public final class RemoteStore implements Store {
 
     @Override
     public CompletableFuture<Tx> begin(Tx.Options options) {
-        return refusing(errand().send(TxCalls.begin(options.readOnly()).map(calls -> new RemoteTx(this, calls))));
+        return refusing(newOperation().send(TxCalls.begin(options.readOnly()).map(calls -> new RemoteTx(this, calls))));
     }
 
     @Override
     public long expiryAfter(Duration lifetime) throws IOException {
-        return ask(Health.call()).time() + lifetime.toNanos() / 1_000;
+        return execute(Health.call()).time() + lifetime.toNanos() / 1_000;
     }
 
     @Override
     public Commit define(List<Operation> definitions, String author) throws IOException {
         Operation first = definitions.get(0);
-        Call<Fields> call;
+        ApiCall<ResponseFields> call;
         if (first instanceof Operation.CreateIndex index) {
             call = AdminCalls.createIndex(index.table().toString(), index.name(), index.fields(), index.unique());
         } else if (first instanceof Operation.DeleteIndex index) {
@@ -143,6 +143,6 @@ public final class RemoteStore implements Store {
         } else {
             call = AdminCalls.defineTable(definitions);
         }
-        return ask(call.map(AdminCalls::commit));
+        return execute(call.map(AdminCalls::commit));
     }
 }

@@ -1,21 +1,21 @@
 package io.blockdb.cli.remote;
 
 import io.blockdb.base.TableName;
-import io.blockdb.client.wire.Call;
-import io.blockdb.client.wire.Fields;
+import io.blockdb.client.wire.ApiCall;
+import io.blockdb.client.wire.ResponseFields;
 import io.blockdb.client.wire.TxCalls;
 import io.blockdb.client.wire.Write;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.KeyRange;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -27,17 +27,17 @@ import org.jspecify.annotations.Nullable;
 /** A transaction of a server. */
 record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         try {
-            return store.ask(calls.get(table, key, detail, false).orEmpty(ErrorCode.NOT_FOUND))
+            return store.execute(calls.get(table, key, detail, false).orEmpty(ErrorCode.NOT_FOUND))
                     .orElse(null);
         } catch (ErasedException erased) {
             return erased(erased, () -> scan(table, RemoteMoment.only(key), detail));
         } catch (IllegalArgumentException e) {
-            if (detail != Detail.AUTHOR) {
+            if (detail != EntryDetail.AUTHOR) {
                 throw e;
             }
-            return get(table, key, Detail.PLACE); // An older server refuses the question for the author.
+            return get(table, key, EntryDetail.PLACE); // An older server refuses the question for the author.
         }
     }
 
@@ -46,8 +46,8 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
      *
      * @throws ErasedException if that fails too
      */
-    static Entry erased(ErasedException erased, Task<Entries> listing) {
-        try (Entries entries = listing.run()) {
+    static Entry erased(ErasedException erased, Task<ScanCursor> listing) {
+        try (ScanCursor entries = listing.run()) {
             if (entries.next() && entries.entry().revision().erasureSequence() >= 0) {
                 return entries.entry();
             }
@@ -58,8 +58,8 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     }
 
     @Override
-    public Entries scan(TableName table, KeyRange range, Detail detail) {
-        return new PagedEntries(cursor -> store.ask(calls.scan(table, range, detail, cursor)));
+    public ScanCursor scan(TableName table, KeyRange range, EntryDetail detail) {
+        return new PagedEntries(cursor -> store.execute(calls.scan(table, range, detail, cursor)));
     }
 
     @Override
@@ -73,13 +73,14 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
     }
 
     private void write(Write write) throws IOException {
-        Fields unused = Task.await(RemoteStore.refusing(store.errand().send(calls.write(write))));
+        ResponseFields unused =
+                Task.await(RemoteStore.refusing(store.newOperation().send(calls.write(write))));
     }
 
     @Override
     public CompletableFuture<Void> lock(TableName table, byte[] key, Executor threads) {
-        Call<?> lock = calls.get(table, key, Detail.VALUE, true).orEmpty(ErrorCode.NOT_FOUND, ErrorCode.ERASED);
-        return RemoteStore.refusing(store.errand().send(lock)).thenAcceptAsync(locked -> {}, threads);
+        ApiCall<?> lock = calls.get(table, key, EntryDetail.VALUE, true).orEmpty(ErrorCode.NOT_FOUND, ErrorCode.ERASED);
+        return RemoteStore.refusing(store.newOperation().send(lock)).thenAcceptAsync(locked -> {}, threads);
     }
 
     @Override
@@ -89,16 +90,16 @@ record RemoteTx(RemoteStore store, TxCalls calls) implements Tx {
 
     /** The server checks the rights itself. The commit is that of the entry which records the outcome. */
     @Override
-    public CompletableFuture<@Nullable Written> commit(List<Condition.Unchanged> rights, Executor answers) {
-        return RemoteStore.refusing(calls.commit(store.errand()))
-                .<@Nullable Written>thenApplyAsync(written -> written.orElse(null), answers);
+    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> rights, Executor answers) {
+        return RemoteStore.refusing(calls.commit(store.newOperation()))
+                .<@Nullable WriteResult>thenApplyAsync(written -> written.orElse(null), answers);
     }
 
     /** The server aborts a transaction by itself if this does not reach it. */
     @Override
     public void rollback() {
         try {
-            Optional<Fields> unused = store.ask(calls.rollback().orEmpty(ErrorCode.CONFLICT));
+            Optional<ResponseFields> unused = store.execute(calls.rollback().orEmpty(ErrorCode.CONFLICT));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

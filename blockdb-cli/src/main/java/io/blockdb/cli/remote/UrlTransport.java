@@ -1,10 +1,10 @@
 package io.blockdb.cli.remote;
 
-import io.blockdb.client.wire.Answer;
+import io.blockdb.client.wire.ApiConnection;
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.ApiRequest;
+import io.blockdb.client.wire.ApiResponse;
 import io.blockdb.client.wire.CallException;
-import io.blockdb.client.wire.Connection;
-import io.blockdb.client.wire.Problem;
-import io.blockdb.client.wire.Request;
 import io.blockdb.client.wire.Transport;
 import java.io.IOException;
 import java.io.InputStream;
@@ -53,16 +53,16 @@ public final class UrlTransport implements Transport {
     static final long RETRY_AFTER_SECONDS_MAX = 10;
 
     /** Waits between two attempts. */
-    public interface Pause {
+    public interface Sleeper {
         /** Waits for a number of nanoseconds. Throws if the user has cancelled the command. */
         void nanos(long nanos);
     }
 
     private final List<URI> servers;
-    private final Credentials credentials;
+    private final ClientCredentials credentials;
     private final int timeoutMillis;
     private final String agent;
-    private final Pause pause;
+    private final Sleeper pause;
 
     /** Whether a server has answered before. Then it is worth waiting until it comes back. */
     private volatile boolean reached;
@@ -73,7 +73,8 @@ public final class UrlTransport implements Transport {
      * @param timeoutMillis how long to wait for an answer; 0 means 30 seconds, or no limit for slow requests
      * @param agent the value of the header {@code User-Agent}
      */
-    public UrlTransport(List<URI> servers, Credentials credentials, int timeoutMillis, String agent, Pause pause) {
+    public UrlTransport(
+            List<URI> servers, ClientCredentials credentials, int timeoutMillis, String agent, Sleeper pause) {
         this.servers = servers;
         this.credentials = credentials;
         this.timeoutMillis = timeoutMillis;
@@ -142,12 +143,12 @@ public final class UrlTransport implements Transport {
     }
 
     @Override
-    public Patience patience() {
-        return new FewAttempts();
+    public RetryPolicy retryPolicy() {
+        return new InteractiveRetryPolicy();
     }
 
     /** A person waits for a command. So it tries each server once, and then waits only if there is a reason to hope. */
-    private final class FewAttempts implements Patience {
+    private final class InteractiveRetryPolicy implements RetryPolicy {
         private int attempts;
         private long millis = FIRST_PAUSE_MILLIS;
 
@@ -165,7 +166,7 @@ public final class UrlTransport implements Transport {
         }
 
         private boolean isHopeful(CallException failure, boolean othersLeft) {
-            Problem problem = failure.problem();
+            ApiProblem problem = failure.problem();
             Throwable cause = failure.getCause();
             if (problem != null) {
                 Duration asked = problem.retryAfter();
@@ -182,7 +183,7 @@ public final class UrlTransport implements Transport {
     }
 
     @Override
-    public CompletableFuture<Answer> exchange(URI server, Request request, @Nullable String token) {
+    public CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token) {
         try {
             Duration own = request.timeout();
             int usual = timeoutMillis > 0 ? timeoutMillis : request.isSlow() ? 0 : TIMEOUT_MILLIS;
@@ -198,22 +199,22 @@ public final class UrlTransport implements Transport {
      *
      * @param silenceMillis how long the server may be silent before reading fails
      */
-    HttpURLConnection stream(URI server, Request request, int silenceMillis) throws CallException {
-        Answer refusal;
+    HttpURLConnection stream(URI server, ApiRequest request, int silenceMillis) throws CallException {
+        ApiResponse refusal;
         try {
             HttpURLConnection http = begin(server, request, silenceMillis);
             if (http.getResponseCode() == HttpURLConnection.HTTP_OK
-                    && Answer.mediaType(http.getContentType()).equals(request.accept())) {
+                    && ApiResponse.mediaType(http.getContentType()).equals(request.accept())) {
                 return http;
             }
             refusal = answer(http);
         } catch (IOException e) {
             throw explained(e, server, request);
         }
-        throw new CallException(request, server, Problem.of(refusal));
+        throw new CallException(request, server, ApiProblem.of(refusal));
     }
 
-    private HttpURLConnection begin(URI server, Request request, int readTimeoutMillis) throws IOException {
+    private HttpURLConnection begin(URI server, ApiRequest request, int readTimeoutMillis) throws IOException {
         HttpURLConnection http = (HttpURLConnection) new URL(server + request.path()).openConnection(Proxy.NO_PROXY);
         if (credentials.sockets() != null && http instanceof HttpsURLConnection https) {
             https.setSSLSocketFactory(credentials.sockets());
@@ -237,7 +238,7 @@ public final class UrlTransport implements Transport {
         return http;
     }
 
-    private Answer answer(HttpURLConnection http) throws IOException {
+    private ApiResponse answer(HttpURLConnection http) throws IOException {
         int status = http.getResponseCode();
         if (status < 0) {
             throw new SocketException("the answer is not HTTP");
@@ -249,18 +250,18 @@ public final class UrlTransport implements Transport {
                 throw new SocketException("the answer is longer than " + (ANSWER_LENGTH_MAX >> 20) + " MB");
             }
             reached = true;
-            return Answer.of(status, http::getHeaderField, body);
+            return ApiResponse.of(status, http::getHeaderField, body);
         }
     }
 
-    private CallException explained(IOException e, URI server, Request request) {
+    private CallException explained(IOException e, URI server, ApiRequest request) {
         String cause = String.valueOf(e.getMessage());
         boolean plain = e instanceof SSLException && cause.contains("nrecognized SSL message");
         boolean neverSent = e instanceof ConnectException
                 || e instanceof NoRouteToHostException
                 || e instanceof UnknownHostException
                 || (e instanceof SocketTimeoutException && cause.startsWith("Connect"));
-        String at = "the server at " + Connection.place(server);
+        String at = "the server at " + ApiConnection.hostAndPort(server);
         String unknown = request.method().equals("GET") ? "" : "; it is not known whether the request was carried out";
         String message;
         if (e instanceof UnknownHostException) {
@@ -290,7 +291,7 @@ public final class UrlTransport implements Transport {
         if (servers.size() == 1) {
             return "cannot reach " + at + ": " + why + "; start it with 'blockdb-server', or check --url";
         }
-        String places = servers.stream().map(Connection::place).collect(Collectors.joining(", "));
+        String places = servers.stream().map(ApiConnection::hostAndPort).collect(Collectors.joining(", "));
         return "cannot reach any of the servers at " + places + "; the last one: " + why;
     }
 }

@@ -63,7 +63,7 @@ final class HoldPlaceCommand extends BaseCommand {
         Operation hold = new Operation.PlaceHold(name, TableNames.parseWritable(table), keys, reason);
         Commit commit = database().signing(db -> db.define(hold));
         String sentence = commit.existing() ? "Hold %s already stands" : "Successfully placed hold %s";
-        TableChange.print(out(), format, sentence.formatted(name), "hold", name, commit);
+        TableChangePrinter.print(out(), format, sentence.formatted(name), "hold", name, commit);
         return ExitCode.DONE;
     }
 }

@@ -39,7 +39,7 @@ final class HoldReleaseCommand extends BaseCommand {
         OutputFormat format = format();
         Operation release = new Operation.ReleaseHold(name, reason);
         Commit commit = database().signing(db -> db.define(release));
-        TableChange.print(out(), format, "Successfully released hold " + name, "hold", name, commit);
+        TableChangePrinter.print(out(), format, "Successfully released hold " + name, "hold", name, commit);
         return ExitCode.DONE;
     }
 }

@@ -8,7 +8,7 @@ import io.blockdb.cli.output.OutputFormat;
 import io.blockdb.cli.output.ProgressBar;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Operation;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.TableNames;
 import io.blockdb.text.Text;
 import java.io.IOException;
@@ -61,12 +61,12 @@ final class IndexCreateCommand extends BaseCommand {
         Commit commit = database().writing(db -> {
             Commit declared = db.define(new Operation.CreateIndex(of, name, String.join(", ", fields), unique));
             try (ProgressBar bar = new ProgressBar(session(), "Indexing")) {
-                db.buildIndexes((done, total) -> bar.showWithTimeLeft(done, total, Counts.format(done, "entry")));
+                db.buildIndexes((done, total) -> bar.showWithTimeLeft(done, total, CountFormat.format(done, "entry")));
             }
             return declared;
         });
         String sentence = commit.existing() ? "Index %s already exists" : "Successfully created index %s";
-        TableChange.print(out(), format, sentence.formatted(Text.printable(name)), table, commit);
+        TableChangePrinter.print(out(), format, sentence.formatted(Text.printable(name)), table, commit);
         return ExitCode.DONE;
     }
 }

@@ -36,7 +36,7 @@ final class IndexDeleteCommand extends BaseCommand {
         OutputFormat format = format();
         TableName of = TableNames.parseWritable(table);
         Commit commit = database().writing(db -> db.define(new Operation.DeleteIndex(of, name)));
-        TableChange.print(
+        TableChangePrinter.print(
                 out(), format, "Successfully deleted index %s".formatted(Text.printable(name)), table, commit);
         return ExitCode.DONE;
     }

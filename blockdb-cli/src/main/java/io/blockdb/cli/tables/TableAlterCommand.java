@@ -90,7 +90,7 @@ final class TableAlterCommand extends BaseCommand {
             return altered;
         });
         String sentence = commit.existing() ? "Table %s already has this setting" : "Successfully altered table %s";
-        TableChange.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
+        TableChangePrinter.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;
     }
 }

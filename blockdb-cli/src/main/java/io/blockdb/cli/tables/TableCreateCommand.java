@@ -96,7 +96,7 @@ final class TableCreateCommand extends BaseCommand {
             return created;
         });
         String sentence = commit.existing() ? "Table %s already exists" : "Successfully created table %s";
-        TableChange.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
+        TableChangePrinter.print(out(), format, sentence.formatted(Text.printable(name)), name, commit);
         return ExitCode.DONE;
     }
 

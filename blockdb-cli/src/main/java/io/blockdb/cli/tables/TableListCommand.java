@@ -11,7 +11,7 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TableSize;
 import io.blockdb.service.Moment;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,7 +111,7 @@ final class TableListCommand extends BaseCommand {
     }
 
     private static String text(TableSize size) {
-        return (size.estimated() ? "~" : "") + Counts.format(size.entries());
+        return (size.estimated() ? "~" : "") + CountFormat.format(size.entries());
     }
 
     private static @Nullable String text(Duration period) {

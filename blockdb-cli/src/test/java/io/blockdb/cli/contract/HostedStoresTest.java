@@ -13,11 +13,11 @@ import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.MemberNode;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.security.Gate;
-import io.blockdb.server.security.RequestFacts;
+import io.blockdb.server.security.CallerAuthenticator;
+import io.blockdb.server.security.RequestMetadata;
 import io.blockdb.service.Consistency;
-import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
@@ -68,8 +68,8 @@ class HostedStoresTest {
             first.restore();
 
             assertThrows(IllegalArgumentException.class, second::restore);
-            assertNotNull(transaction.get(TableName.DEFAULT, new byte[] {1}, Detail.VALUE));
-            assertNull(transaction.get(TableName.DEFAULT, new byte[] {2}, Detail.VALUE));
+            assertNotNull(transaction.get(TableName.DEFAULT, new byte[] {1}, EntryDetail.VALUE));
+            assertNull(transaction.get(TableName.DEFAULT, new byte[] {2}, EntryDetail.VALUE));
             transaction.rollback();
         }
     }
@@ -104,9 +104,12 @@ class HostedStoresTest {
             admin = node.principals().add("grace", List.of(Grant.of(Role.ADMIN)), "");
             String token =
                     node.principals().createToken(admin.id(), "", 0, "").text().reveal();
-            Gate gate = new Gate(ServerConfig.of(Map.of("auth.enabled", "true")).auth(), node, InstantSource.system());
-            RequestFacts facts = new RequestFacts("1", "GET", "/", "127.0.0.1", "Bearer " + token);
-            store = gate.guard(facts, gate.admit(facts, false), Runnable::run).store();
+            CallerAuthenticator authenticator = new CallerAuthenticator(
+                    ServerConfig.of(Map.of("auth.enabled", "true")).auth(), node, InstantSource.system());
+            RequestMetadata facts = new RequestMetadata("1", "GET", "/", "127.0.0.1", "Bearer " + token);
+            store = authenticator
+                    .guard(facts, authenticator.admit(facts, false), Runnable::run)
+                    .store();
         }
 
         @Override

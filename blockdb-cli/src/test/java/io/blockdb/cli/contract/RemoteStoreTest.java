@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.TableName;
-import io.blockdb.cli.remote.Credentials;
+import io.blockdb.cli.remote.ClientCredentials;
 import io.blockdb.cli.remote.RemoteStore;
 import io.blockdb.cli.remote.UrlTransport;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.Connection;
+import io.blockdb.client.wire.ApiConnection;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
@@ -16,14 +16,14 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.server.Server;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.service.At;
-import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Matches;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -49,8 +49,8 @@ class RemoteStoreTest extends StoreContract {
                 Map.of("database.data_dir", temp.toString(), "server.port", "0", "server.shutdown_timeout", "0s")));
         List<URI> servers = List.of(URI.create("http://127.0.0.1:" + server.port()));
         UrlTransport transport =
-                new UrlTransport(servers, new Credentials(null, null), 0, "test", LockSupport::parkNanos);
-        store = new RemoteStore(new Connection(servers, transport), null);
+                new UrlTransport(servers, new ClientCredentials(null, null), 0, "test", LockSupport::parkNanos);
+        store = new RemoteStore(new ApiConnection(servers, transport), null);
     }
 
     @AfterAll
@@ -69,7 +69,7 @@ class RemoteStoreTest extends StoreContract {
         return new Entry.Author("", null);
     }
 
-    private Written write(WriteBatch batch) throws IOException {
+    private WriteResult write(WriteBatch batch) throws IOException {
         return Task.await(store.write(batch, Runnable::run));
     }
 
@@ -78,11 +78,12 @@ class RemoteStoreTest extends StoreContract {
         TableName table = TableName.of("erased");
         store.define(new Operation.CreateTable(table, TablePolicy.VERSIONED, true), "");
         long sequence = write(new WriteBatch().put(table, KEY, KEY)).commit().sequence();
-        long erasure =
-                store.ask(AdminCalls.erase(table, KEY, sequence, "asked", null)).number("sequence_number");
+        long erasure = store.execute(AdminCalls.erase(table, KEY, sequence, "asked", null))
+                .number("sequence_number");
 
-        Revision found =
-                Task.await(store.read(At.NOW)).get(table, KEY, Detail.VALUE).revision();
+        Revision found = Task.await(store.read(ReadPoint.NOW))
+                .get(table, KEY, EntryDetail.VALUE)
+                .revision();
 
         assertEquals(Revision.State.ERASED, found.state());
         assertEquals(sequence, found.sequence());
@@ -97,11 +98,12 @@ class RemoteStoreTest extends StoreContract {
             batch.put(table, new byte[] {key}, "{}".getBytes(StandardCharsets.UTF_8));
         }
         write(batch);
-        Moment now = Task.await(store.read(At.NOW));
+        Moment now = Task.await(store.read(ReadPoint.NOW));
         Query query = Query.of(table).limit(2);
-        byte[] position = now.find(query, Detail.KEY, () -> {}).hits().get(0).position();
+        byte[] position =
+                now.find(query, EntryDetail.KEY, () -> {}).hits().get(0).position();
 
-        Matches next = now.find(query.after(position), Detail.KEY, () -> {});
+        SearchResultPage next = now.find(query.after(position), EntryDetail.KEY, () -> {});
 
         assertEquals(
                 List.of(1, 2),

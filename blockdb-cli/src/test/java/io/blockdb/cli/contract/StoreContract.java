@@ -21,22 +21,22 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.service.At;
+import io.blockdb.service.BlockRef;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
-import io.blockdb.service.Matches;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Place;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.SearchResultPage;
 import io.blockdb.service.Store;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ public abstract class StoreContract {
         return "k%02d".formatted(number);
     }
 
-    private Written write(WriteBatch batch) throws IOException {
+    private WriteResult write(WriteBatch batch) throws IOException {
         return Task.await(store().write(batch.author("ada"), Runnable::run));
     }
 
@@ -98,12 +98,12 @@ public abstract class StoreContract {
         return table;
     }
 
-    private Moment read(At at) throws IOException {
+    private Moment read(ReadPoint at) throws IOException {
         return Task.await(store().read(at));
     }
 
     private @Nullable Entry get(TableName table, String key) throws IOException {
-        return read(At.NOW.only(table, bytes(key))).get(table, bytes(key), Detail.AUTHOR);
+        return read(ReadPoint.NOW.only(table, bytes(key))).get(table, bytes(key), EntryDetail.AUTHOR);
     }
 
     private static @Nullable String text(@Nullable Entry entry) {
@@ -112,7 +112,7 @@ public abstract class StoreContract {
                 : new String(entry.revision().value(), UTF_8);
     }
 
-    private static List<String> keys(Entries entries) throws IOException {
+    private static List<String> keys(ScanCursor entries) throws IOException {
         try (entries) {
             List<String> keys = new ArrayList<>();
             while (entries.next()) {
@@ -130,14 +130,14 @@ public abstract class StoreContract {
     @Test
     void aWriteIsReadWithItsPlaceAndAuthor() throws IOException {
         TableName table = table(TablePolicy.WRITE_ONCE);
-        Written written = write(new WriteBatch().put(table, bytes("k"), bytes("v")));
+        WriteResult written = write(new WriteBatch().put(table, bytes("k"), bytes("v")));
 
         Entry entry = get(table, "k");
 
         assertEquals("v", text(entry));
         assertEquals(written.commit().sequence(), entry.revision().sequence());
         assertEquals(written.ledger(), entry.ledger());
-        assertEquals(Place.of(written.commit()), entry.place());
+        assertEquals(BlockRef.of(written.commit()), entry.place());
         assertEquals(author(), entry.author());
         assertNull(get(table, "other"));
     }
@@ -161,7 +161,7 @@ public abstract class StoreContract {
                         new WriteBatch().put(versioned, bytes("k"), bytes("v")).expect(versioned, bytes("k"), 1)));
         assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.DeleteIndex(once, "none"), ""));
 
-        assertEquals(List.of("k"), keys(read(At.NOW).scan(Scan.of(once, KeyRange.all(), Detail.KEY))));
+        assertEquals(List.of("k"), keys(read(ReadPoint.NOW).scan(StoreScan.of(once, KeyRange.all(), EntryDetail.KEY))));
     }
 
     @Test
@@ -180,13 +180,13 @@ public abstract class StoreContract {
     void aScanHasItsRangeInOrder() throws IOException {
         TableName table = filled();
         KeyRange range = KeyRange.between(bytes(key(2)), bytes(key(6)));
-        Moment now = read(At.NOW);
+        Moment now = read(ReadPoint.NOW);
 
-        assertEquals(List.of("k02", "k03", "k04", "k05"), keys(now.scan(Scan.of(table, range, Detail.KEY))));
+        assertEquals(List.of("k02", "k03", "k04", "k05"), keys(now.scan(StoreScan.of(table, range, EntryDetail.KEY))));
         assertEquals(
                 List.of("k05", "k04", "k03", "k02"),
-                keys(now.scan(new Scan(table, range, Detail.VALUE, true, false, 1))));
-        try (Entries entries = now.scan(Scan.of(table, range, Detail.AUTHOR))) {
+                keys(now.scan(new StoreScan(table, range, EntryDetail.VALUE, true, false, 1))));
+        try (ScanCursor entries = now.scan(StoreScan.of(table, range, EntryDetail.AUTHOR))) {
             assertTrue(entries.next());
             assertEquals("{\"n\":2}", text(entries.entry()));
             assertEquals(author(), entries.entry().author());
@@ -197,22 +197,23 @@ public abstract class StoreContract {
     @Test
     void aCutShowsThePast() throws IOException {
         TableName table = filled();
-        Cut before = read(At.NOW).cut();
+        Cut before = read(ReadPoint.NOW).cut();
         write(new WriteBatch().delete(table, bytes(key(0))).put(table, bytes(key(1)), bytes("later")));
 
-        Moment past = read(At.NOW.cut(before));
+        Moment past = read(ReadPoint.NOW.cut(before));
 
         assertEquals(
                 KEYS,
-                keys(past.scan(Scan.of(table, KeyRange.all(), Detail.KEY))).size());
-        assertEquals("{\"n\":1}", text(past.get(table, bytes(key(1)), Detail.VALUE)));
+                keys(past.scan(StoreScan.of(table, KeyRange.all(), EntryDetail.KEY)))
+                        .size());
+        assertEquals("{\"n\":1}", text(past.get(table, bytes(key(1)), EntryDetail.VALUE)));
         assertEquals("later", text(get(table, key(1))));
         assertNull(get(table, key(0)));
         Cut future = new Cut(
                 before.heights().stream().map(height -> height + 1_000_000).toList());
         assertFails(
                 ErrorCode.NOT_FOUND,
-                () -> keys(read(At.NOW.cut(future)).scan(Scan.of(table, KeyRange.all(), Detail.KEY))));
+                () -> keys(read(ReadPoint.NOW.cut(future)).scan(StoreScan.of(table, KeyRange.all(), EntryDetail.KEY))));
     }
 
     @Test
@@ -221,7 +222,7 @@ public abstract class StoreContract {
         write(new WriteBatch().put(table, bytes("k"), bytes("1")));
         write(new WriteBatch().delete(table, bytes("k")));
         write(new WriteBatch().put(table, bytes("k"), bytes("3")));
-        Moment now = read(At.NOW);
+        Moment now = read(ReadPoint.NOW);
 
         Moment.History first = now.history(table, bytes("k"), 0, 2, 1 << 20);
         Moment.History second = now.history(table, bytes("k"), first.next(), 2, 1 << 20);
@@ -239,10 +240,10 @@ public abstract class StoreContract {
     void aSearchGoesOnBehindItsPage() throws IOException {
         TableName table = filled();
         Query query = Query.of(table).where("n >= 7").order("n:desc").limit(3);
-        Moment now = read(At.NOW);
+        Moment now = read(ReadPoint.NOW);
 
-        Matches first = now.find(query, Detail.VALUE, () -> {});
-        Matches second = now.find(query.after(first.next()), Detail.VALUE, () -> {});
+        SearchResultPage first = now.find(query, EntryDetail.VALUE, () -> {});
+        SearchResultPage second = now.find(query.after(first.next()), EntryDetail.VALUE, () -> {});
 
         assertEquals(3, first.hits().size());
         assertEquals("{\"n\":11}", text(first.hits().get(0).entry().run()));
@@ -250,18 +251,19 @@ public abstract class StoreContract {
                 List.of("k08", "k07"),
                 second.hits().stream().map(hit -> new String(hit.key(), UTF_8)).toList());
         assertNull(second.next());
-        assertEquals(5, now.find(query.counting(), Detail.KEY, () -> {}).count());
+        assertEquals(5, now.find(query.counting(), EntryDetail.KEY, () -> {}).count());
     }
 
     @Test
     void groupsGoOnBehindTheirPage() throws IOException {
         Query query =
                 Query.of(filled()).where("n in (1, 2) or not n < 10").sum("n").max("m");
-        Moment now = read(At.NOW);
+        Moment now = read(ReadPoint.NOW);
 
-        Matches all = now.find(query, Detail.KEY, () -> {});
-        Matches first = now.find(query.groupBy("n").limit(3), Detail.KEY, () -> {});
-        Matches second = now.find(query.groupBy("n").after(first.groups().get(1).position()), Detail.KEY, () -> {});
+        SearchResultPage all = now.find(query, EntryDetail.KEY, () -> {});
+        SearchResultPage first = now.find(query.groupBy("n").limit(3), EntryDetail.KEY, () -> {});
+        SearchResultPage second =
+                now.find(query.groupBy("n").after(first.groups().get(1).position()), EntryDetail.KEY, () -> {});
 
         assertEquals("{sum(n)=24, max(m)=null}", all.groups().get(0).values().toString());
         assertEquals(
@@ -281,14 +283,14 @@ public abstract class StoreContract {
     void tablesHaveTheirRulesAndSizes() throws IOException {
         TableName name = filled();
 
-        Moment.Table table = read(At.NOW).tables(true).stream()
+        Moment.Table table = read(ReadPoint.NOW).tables(true).stream()
                 .filter(each -> each.info().name().equals(name))
                 .findAny()
                 .orElseThrow();
 
         assertEquals(TablePolicy.VERSIONED, table.info().policy());
         assertNotNull(table.size());
-        assertNull(read(At.NOW).tables(false).get(0).size());
+        assertNull(read(ReadPoint.NOW).tables(false).get(0).size());
     }
 
     @Test
@@ -303,20 +305,25 @@ public abstract class StoreContract {
 
         assertEquals(
                 -1,
-                transaction.get(table, bytes(key(0)), Detail.VALUE).revision().sequence());
-        assertEquals(List.of("k00", "k01"), keys(transaction.scan(table, KeyRange.all(), Detail.VALUE)));
+                transaction
+                        .get(table, bytes(key(0)), EntryDetail.VALUE)
+                        .revision()
+                        .sequence());
+        assertEquals(List.of("k00", "k01"), keys(transaction.scan(table, KeyRange.all(), EntryDetail.VALUE)));
         assertEquals("{\"n\":0}", text(get(table, key(0))));
         assertNotNull(Task.await(transaction.commit(List.of(), Runnable::run)));
 
         assertEquals("mine", text(get(table, key(0))));
-        assertEquals(List.of("k00", "k01"), keys(read(At.NOW).scan(Scan.of(table, KeyRange.all(), Detail.KEY))));
+        assertEquals(
+                List.of("k00", "k01"),
+                keys(read(ReadPoint.NOW).scan(StoreScan.of(table, KeyRange.all(), EntryDetail.KEY))));
     }
 
     @Test
     void aTransactionFailsIfWhatItReadHasChanged() throws IOException {
         TableName table = filled();
         Tx transaction = Task.await(store().begin(WRITING));
-        assertNotNull(transaction.get(table, bytes(key(0)), Detail.VALUE));
+        assertNotNull(transaction.get(table, bytes(key(0)), EntryDetail.VALUE));
         transaction.put(table, bytes("result"), bytes("v"), 0);
         write(new WriteBatch().put(table, bytes(key(0)), bytes("changed")));
 
@@ -360,10 +367,10 @@ public abstract class StoreContract {
             TimeUnit.MILLISECONDS.sleep(20);
         }
 
-        assertEquals("v", text(transaction.get(table, bytes("short"), Detail.PLACE)));
+        assertEquals("v", text(transaction.get(table, bytes("short"), EntryDetail.PLACE)));
         assertEquals(
                 KEYS + 1,
-                keys(transaction.scan(table, KeyRange.all(), Detail.VALUE)).size());
+                keys(transaction.scan(table, KeyRange.all(), EntryDetail.VALUE)).size());
         assertNull(Task.await(transaction.commit(List.of(), Runnable::run)));
     }
 
@@ -389,7 +396,7 @@ public abstract class StoreContract {
                         null,
                         new RetentionRule(year, year),
                         true)),
-                read(At.NOW).tables(false).stream()
+                read(ReadPoint.NOW).tables(false).stream()
                         .filter(table -> table.info().name().equals(name))
                         .toList());
         // Otherwise a root would be written in the background, during another test.
@@ -399,7 +406,7 @@ public abstract class StoreContract {
         byte[] prefix = {(byte) 0xff};
         long placed = store().define(new Operation.PlaceHold("case", name, prefix, "order"), "")
                 .sequence();
-        Hold hold = read(At.NOW).holds().get(0);
+        Hold hold = read(ReadPoint.NOW).holds().get(0);
         assertEquals(
                 List.of("case", name, "order", placed),
                 List.of(hold.name(), hold.table(), hold.reason(), hold.sequence()));
@@ -412,6 +419,6 @@ public abstract class StoreContract {
         assertFalse(
                 store().define(new Operation.ReleaseHold("case", "closed"), "").existing());
         assertFails(ErrorCode.NOT_FOUND, () -> store().define(new Operation.ReleaseHold("case", ""), ""));
-        assertEquals(List.of(), read(At.NOW).holds());
+        assertEquals(List.of(), read(ReadPoint.NOW).holds());
     }
 }

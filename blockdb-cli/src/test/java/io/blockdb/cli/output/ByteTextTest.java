@@ -11,7 +11,7 @@ import io.blockdb.imports.KeySet;
 import io.blockdb.input.Utf8;
 import io.blockdb.rows.OperationLine;
 import io.blockdb.testing.Seed;
-import io.blockdb.text.ByteText;
+import io.blockdb.text.OutputLineBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -77,7 +77,7 @@ final class ByteTextTest {
     @Test
     void jsonIsReadBackUnchanged() throws IOException {
         JsonFactory factory = new JsonFactory();
-        ByteText text = new ByteText();
+        OutputLineBuffer text = new OutputLineBuffer();
         for (int round = 0; round < 3000; round++) {
             byte[] bytes = randomText(2000);
             text.clear().append((byte) '"');

@@ -19,16 +19,16 @@ public final class AccountCalls {
     private AccountCalls() {}
 
     /** The id of the caller; empty if the server knows none. */
-    public static Call<String> caller() {
-        return Request.get("/api/v1/auth/whoami").reading(caller -> caller.text("principal", ""));
+    public static ApiCall<String> caller() {
+        return ApiRequest.get("/api/v1/auth/whoami").reading(caller -> caller.text("principal", ""));
     }
 
     /** All principals, including removed ones. */
-    public static Call<List<Principal>> principals() {
-        return Request.get(PRINCIPALS).reading(all -> all.objects("principals", AccountCalls::principal));
+    public static ApiCall<List<Principal>> principals() {
+        return ApiRequest.get(PRINCIPALS).reading(all -> all.objects("principals", AccountCalls::principal));
     }
 
-    private static Principal principal(Fields fields) throws IOException, MalformedException {
+    private static Principal principal(ResponseFields fields) throws IOException, MalformedException {
         return new Principal(
                 fields.text("id"),
                 fields.text("name"),
@@ -36,13 +36,13 @@ public final class AccountCalls {
                 fields.objects("grants", grant -> new Grant(Role.parse(grant.text("role")), grant.tableOrNull())));
     }
 
-    private static Call<Principal> changing(Request request) {
+    private static ApiCall<Principal> changing(ApiRequest request) {
         return request.reading(done -> principal(done.object("principal")));
     }
 
     /** Adds a principal with a first grant, or with none. */
-    public static Call<Principal> add(String name, @Nullable Grant first) {
-        return changing(Request.post(PRINCIPALS, Request.Repeat.UNSAFE_WRITE, json -> {
+    public static ApiCall<Principal> add(String name, @Nullable Grant first) {
+        return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
             json.writeStringField("name", name);
             if (first != null) {
                 write(json, first);
@@ -51,8 +51,8 @@ public final class AccountCalls {
     }
 
     /** Grants a role. */
-    public static Call<Principal> grant(String id, Grant grant) {
-        return changing(Request.post(PRINCIPALS, Request.Repeat.SAFE_WRITE, json -> write(json, grant))
+    public static ApiCall<Principal> grant(String id, Grant grant) {
+        return changing(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.SAFE_WRITE, json -> write(json, grant))
                 .segment(id)
                 .segment("grants"));
     }
@@ -65,8 +65,8 @@ public final class AccountCalls {
     }
 
     /** Revokes a role. */
-    public static Call<Principal> revoke(String id, Grant grant) {
-        return changing(Request.delete(PRINCIPALS, Request.Repeat.SAFE_WRITE)
+    public static ApiCall<Principal> revoke(String id, Grant grant) {
+        return changing(ApiRequest.delete(PRINCIPALS, ApiRequest.Idempotency.SAFE_WRITE)
                 .segment(id)
                 .segment("grants")
                 .with("role", grant.role())
@@ -74,25 +74,25 @@ public final class AccountCalls {
     }
 
     /** Removes a principal, and erases its credentials. */
-    public static Call<Fields> remove(String id) {
+    public static ApiCall<ResponseFields> remove(String id) {
         return AdminCalls.done(
-                Request.delete(PRINCIPALS, Request.Repeat.SAFE_WRITE).segment(id));
+                ApiRequest.delete(PRINCIPALS, ApiRequest.Idempotency.SAFE_WRITE).segment(id));
     }
 
     /** Sets a password. */
-    public static Call<Fields> setPassword(String id, char[] password) {
+    public static ApiCall<ResponseFields> setPassword(String id, char[] password) {
         JsonTree.Content body = json -> json.writeStringField("password", new String(password));
-        return AdminCalls.done(Request.post(PRINCIPALS, Request.Repeat.SAFE_WRITE, body)
+        return AdminCalls.done(ApiRequest.post(PRINCIPALS, ApiRequest.Idempotency.SAFE_WRITE, body)
                 .segment(id)
                 .segment("password"));
     }
 
     /** The tokens of all principals, including revoked ones. */
-    public static Call<List<ApiToken>> tokens() {
-        return Request.get(TOKENS).reading(all -> all.objects("tokens", AccountCalls::token));
+    public static ApiCall<List<ApiToken>> tokens() {
+        return ApiRequest.get(TOKENS).reading(all -> all.objects("tokens", AccountCalls::token));
     }
 
-    private static ApiToken token(Fields fields) throws IOException {
+    private static ApiToken token(ResponseFields fields) throws IOException {
         return new ApiToken(
                 fields.text("principal"),
                 fields.text("token_id"),
@@ -107,9 +107,9 @@ public final class AccountCalls {
      * @param seconds how long it is valid; 0 means until it is revoked
      * @param issued puts the token and its secret together
      */
-    public static <T> Call<T> createToken(
+    public static <T> ApiCall<T> createToken(
             String id, String label, long seconds, BiFunction<ApiToken, String, T> issued) {
-        return Request.post(TOKENS, Request.Repeat.UNSAFE_WRITE, json -> {
+        return ApiRequest.post(TOKENS, ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
                     json.writeStringField("principal", id);
                     json.writeStringField("label", label);
                     json.writeNumberField("expires_in_seconds", seconds);
@@ -118,7 +118,8 @@ public final class AccountCalls {
     }
 
     /** Revokes a token, and erases its hash. */
-    public static Call<Fields> revokeToken(String id) {
-        return AdminCalls.done(Request.delete(TOKENS, Request.Repeat.SAFE_WRITE).segment(id));
+    public static ApiCall<ResponseFields> revokeToken(String id) {
+        return AdminCalls.done(
+                ApiRequest.delete(TOKENS, ApiRequest.Idempotency.SAFE_WRITE).segment(id));
     }
 }

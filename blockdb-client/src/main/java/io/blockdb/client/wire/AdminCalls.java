@@ -31,7 +31,7 @@ public final class AdminCalls {
      *
      * @param definitions as {@link io.blockdb.service.TableDefinitions} makes them
      */
-    public static Call<Fields> defineTable(List<Operation> definitions) {
+    public static ApiCall<ResponseFields> defineTable(List<Operation> definitions) {
         byte[] body = JsonTree.write(json -> {
             for (Operation definition : definitions) {
                 fields(json, definition);
@@ -39,13 +39,13 @@ public final class AdminCalls {
         });
         Operation first = definitions.get(0);
         if (first instanceof Operation.CreateTable) {
-            return done(new Request("POST", "/api/v1/tables", body, Request.Repeat.SAFE_WRITE));
+            return done(new ApiRequest("POST", "/api/v1/tables", body, ApiRequest.Idempotency.SAFE_WRITE));
         }
         TableName table = first instanceof Operation.AlterTable alter
                 ? alter.table()
                 : first instanceof Operation.SetProved set ? set.table() : ((Operation.SetRetention) first).table();
-        return done(
-                new Request("PATCH", "/api/v1/tables", body, Request.Repeat.UNSAFE_WRITE).segment(table.toString()));
+        return done(new ApiRequest("PATCH", "/api/v1/tables", body, ApiRequest.Idempotency.UNSAFE_WRITE)
+                .segment(table.toString()));
     }
 
     private static void fields(JsonGenerator json, Operation definition) throws IOException {
@@ -71,21 +71,21 @@ public final class AdminCalls {
     }
 
     /** Places a hold. Placing it again changes nothing. */
-    public static Call<Fields> placeHold(Operation.PlaceHold hold) {
-        return done(Request.post("/api/v1/holds", Request.Repeat.SAFE_WRITE, json -> {
+    public static ApiCall<ResponseFields> placeHold(Operation.PlaceHold hold) {
+        return done(ApiRequest.post("/api/v1/holds", ApiRequest.Idempotency.SAFE_WRITE, json -> {
             json.writeStringField("name", hold.name());
             json.writeStringField("table", hold.table().toString());
-            json.writeStringField("prefix", Request.base64(hold.prefix()));
+            json.writeStringField("prefix", ApiRequest.base64(hold.prefix()));
             json.writeStringField("encoding", "base64");
             json.writeStringField("reason", hold.reason());
         }));
     }
 
     /** Releases a hold. A late repetition could release a newer one of the same name. */
-    public static Call<Fields> releaseHold(Operation.ReleaseHold hold) {
-        return done(Request.post(
+    public static ApiCall<ResponseFields> releaseHold(Operation.ReleaseHold hold) {
+        return done(ApiRequest.post(
                 "/api/v1/holds/" + hold.name() + "/release",
-                Request.Repeat.UNSAFE_WRITE,
+                ApiRequest.Idempotency.UNSAFE_WRITE,
                 json -> json.writeStringField("reason", hold.reason())));
     }
 
@@ -94,8 +94,8 @@ public final class AdminCalls {
      *
      * @param at a moment, or null for the present
      */
-    public static Call<List<Hold>> holds(@Nullable Object at) {
-        return Request.get("/api/v1/holds")
+    public static ApiCall<List<Hold>> holds(@Nullable Object at) {
+        return ApiRequest.get("/api/v1/holds")
                 .with("at", at)
                 .reading(all -> all.objects(
                         "holds",
@@ -110,8 +110,8 @@ public final class AdminCalls {
     }
 
     /** Declares an index, which the server builds in the background. Declaring it again changes nothing. */
-    public static Call<Fields> createIndex(String table, String name, String fields, boolean unique) {
-        return done(Request.post("/api/v1/indexes", Request.Repeat.SAFE_WRITE, json -> {
+    public static ApiCall<ResponseFields> createIndex(String table, String name, String fields, boolean unique) {
+        return done(ApiRequest.post("/api/v1/indexes", ApiRequest.Idempotency.SAFE_WRITE, json -> {
             json.writeStringField("table", table);
             json.writeStringField("name", name);
             json.writeStringField("fields", fields);
@@ -120,27 +120,27 @@ public final class AdminCalls {
     }
 
     /** Deletes an index. A late repetition could delete one that somebody else has declared. */
-    public static Call<Fields> deleteIndex(String table, String name) {
-        return done(Request.delete("/api/v1/indexes", Request.Repeat.UNSAFE_WRITE)
+    public static ApiCall<ResponseFields> deleteIndex(String table, String name) {
+        return done(ApiRequest.delete("/api/v1/indexes", ApiRequest.Idempotency.UNSAFE_WRITE)
                 .segment(name)
                 .with("table", table));
     }
 
     /** Reads the commit of one entry. */
-    public static Commit commit(Fields done) throws IOException, MalformedException {
-        return Writer.written(done, 1).commit();
+    public static Commit commit(ResponseFields done) throws IOException, MalformedException {
+        return IdempotentWriter.written(done, 1).commit();
     }
 
     /** The declared indexes. */
-    public static Call<List<IndexInfo>> indexes() {
-        return Request.get("/api/v1/indexes")
+    public static ApiCall<List<IndexInfo>> indexes() {
+        return ApiRequest.get("/api/v1/indexes")
                 .reading(all -> all.objects(
                         "indexes",
                         each -> new IndexInfo(
                                 TableName.of(each.text("table")),
                                 each.text("name"),
                                 each.text("fields"),
-                                each.truth("unique"),
+                                each.isTrue("unique"),
                                 each.count("sequence_number"),
                                 each.count("indexed"),
                                 each.count("entries"),
@@ -152,11 +152,11 @@ public final class AdminCalls {
      *
      * @param wait how long to wait for the members of a cluster; null for the server's default
      */
-    public static Call<Fields> erase(
+    public static ApiCall<ResponseFields> erase(
             TableName table, byte[] key, long sequence, String reason, @Nullable Duration wait) {
-        return done(Request.post("/api/v1/erase", Request.Repeat.SAFE_WRITE, json -> {
+        return done(ApiRequest.post("/api/v1/erase", ApiRequest.Idempotency.SAFE_WRITE, json -> {
                     json.writeStringField("table", table.toString());
-                    json.writeStringField("key", Request.base64(key));
+                    json.writeStringField("key", ApiRequest.base64(key));
                     json.writeStringField("encoding", "base64");
                     json.writeNumberField("sequence_number", sequence);
                     json.writeStringField("reason", reason);
@@ -168,8 +168,8 @@ public final class AdminCalls {
     }
 
     /** The erasures of one ledger. */
-    public static Call<List<Erasure>> erasures(boolean pendingOnly) {
-        return Request.get("/api/v1/erasures")
+    public static ApiCall<List<Erasure>> erasures(boolean pendingOnly) {
+        return ApiRequest.get("/api/v1/erasures")
                 .with("pending", pendingOnly)
                 .reading(all -> all.objects(
                         "erasures",
@@ -181,19 +181,22 @@ public final class AdminCalls {
                                 each.text("reason"),
                                 each.text("author", ""),
                                 each.count("timestamp"),
-                                each.truth("pending"))));
+                                each.isTrue("pending"))));
     }
 
     /** Makes the server write a backup with a name to its directory for backups. */
-    public static Call<BackupReport> backup(String name) {
-        return Request.post("/api/v1/backup", Request.Repeat.UNSAFE_WRITE, json -> json.writeStringField("name", name))
+    public static ApiCall<BackupReport> backup(String name) {
+        return ApiRequest.post(
+                        "/api/v1/backup",
+                        ApiRequest.Idempotency.UNSAFE_WRITE,
+                        json -> json.writeStringField("name", name))
                 .slow()
                 .reading(done -> done.has("shards")
                         ? BackupReport.ofShards(done.objects("shards", AdminCalls::backup))
                         : backup(done));
     }
 
-    private static BackupReport backup(Fields done) throws IOException {
+    private static BackupReport backup(ResponseFields done) throws IOException {
         return new BackupReport(
                 LedgerId.parse(done.text("ledger_id")),
                 done.number("blocks"),
@@ -205,8 +208,8 @@ public final class AdminCalls {
                 (int) done.number("files_copied"),
                 done.number("bytes_copied"),
                 done.number("erased_kept"),
-                done.truth("with_keys"),
-                done.truth("recorded"));
+                done.isTrue("with_keys"),
+                done.isTrue("recorded"));
     }
 
     /**
@@ -214,10 +217,10 @@ public final class AdminCalls {
      *
      * @param remembered a further checkpoint that the ledger must continue, or null
      */
-    public static Call<Fields> verify(VerifyScope scope, @Nullable Checkpoint remembered) {
+    public static ApiCall<ResponseFields> verify(VerifyScope scope, @Nullable Checkpoint remembered) {
         TableName table = scope.table();
         byte[] key = scope.key();
-        Request request = Request.post("/verify", Request.Repeat.READ, json -> {
+        ApiRequest request = ApiRequest.post("/verify", ApiRequest.Idempotency.READ, json -> {
             if (scope.fromHeight() > 0) {
                 json.writeNumberField("from", scope.fromHeight());
             }
@@ -228,7 +231,7 @@ public final class AdminCalls {
                 json.writeStringField("table", table.toString());
             }
             if (key != null) {
-                json.writeStringField("key", Request.base64(key));
+                json.writeStringField("key", ApiRequest.base64(key));
                 json.writeStringField("encoding", "base64");
             }
             if (remembered != null) {
@@ -238,7 +241,7 @@ public final class AdminCalls {
                 claims(json, scope.claims());
             }
         });
-        return Call.of(request.slow(), Answer::fields);
+        return ApiCall.of(request.slow(), ApiResponse::fields);
     }
 
     /** A request has one set of keys for all checkpoints. */
@@ -261,16 +264,17 @@ public final class AdminCalls {
     }
 
     /** The statistics. */
-    public static Call<Fields> stats() {
-        return done(Request.get("/stats"));
+    public static ApiCall<ResponseFields> stats() {
+        return done(ApiRequest.get("/stats"));
     }
 
     /**
      * A report such as {@code /health} or {@code /cluster/status}. A server that is not well answers
      * with another status, but with the same fields.
      */
-    public static Call<Fields> report(String path) {
-        return new Call<>(Request.get(path), Answer::fields, problem -> !problem.ours() && problem.status() == 503);
+    public static ApiCall<ResponseFields> report(String path) {
+        return new ApiCall<>(
+                ApiRequest.get(path), ApiResponse::fields, problem -> !problem.ours() && problem.status() == 503);
     }
 
     /**
@@ -278,8 +282,8 @@ public final class AdminCalls {
      *
      * @param raftAddress its address for the other members, or null for the usual port
      */
-    public static Call<Fields> addMember(String node, String address, @Nullable String raftAddress) {
-        return done(Request.post("/cluster/add", Request.Repeat.SAFE_WRITE, json -> {
+    public static ApiCall<ResponseFields> addMember(String node, String address, @Nullable String raftAddress) {
+        return done(ApiRequest.post("/cluster/add", ApiRequest.Idempotency.SAFE_WRITE, json -> {
                     json.writeStringField("node_id", node);
                     json.writeStringField("address", address);
                     if (raftAddress != null) {
@@ -290,13 +294,13 @@ public final class AdminCalls {
     }
 
     /** Removes a member from the cluster, and ends when that is committed. */
-    public static Call<Fields> removeMember(String node) {
-        return done(Request.delete("/cluster/remove", Request.Repeat.UNSAFE_WRITE)
+    public static ApiCall<ResponseFields> removeMember(String node) {
+        return done(ApiRequest.delete("/cluster/remove", ApiRequest.Idempotency.UNSAFE_WRITE)
                 .segment(node)
                 .slow());
     }
 
-    static Call<Fields> done(Request request) {
+    static ApiCall<ResponseFields> done(ApiRequest request) {
         return request.reading(fields -> fields);
     }
 }

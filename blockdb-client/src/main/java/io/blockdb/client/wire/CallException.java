@@ -25,12 +25,12 @@ public final class CallException extends IOException implements ErrorCode.Source
     }
 
     private final Kind kind;
-    private final transient Request request;
-    private final transient @Nullable Problem problem;
+    private final transient ApiRequest request;
+    private final transient @Nullable ApiProblem problem;
     private boolean inDoubt;
 
     /** A failure without a refusal. */
-    public CallException(Kind kind, Request request, String message, @Nullable Throwable cause) {
+    public CallException(Kind kind, ApiRequest request, String message, @Nullable Throwable cause) {
         super(message, cause);
         this.kind = kind;
         this.request = request;
@@ -38,14 +38,14 @@ public final class CallException extends IOException implements ErrorCode.Source
     }
 
     /** The failure of an answer that is no success, or that comes from another program. */
-    public CallException(Request request, URI server, Problem problem) {
-        super(message(Connection.place(server), problem));
+    public CallException(ApiRequest request, URI server, ApiProblem problem) {
+        super(message(ApiConnection.hostAndPort(server), problem));
         this.kind = problem.status() >= 400 ? Kind.REFUSED : Kind.MALFORMED;
         this.request = request;
         this.problem = problem;
     }
 
-    private static String message(String place, Problem problem) {
+    private static String message(String place, ApiProblem problem) {
         if (!problem.ours()) {
             return "the server at " + place + " is not a BlockDB server, or has another version (status "
                     + problem.status() + ")";
@@ -63,12 +63,12 @@ public final class CallException extends IOException implements ErrorCode.Source
     }
 
     /** What was asked. */
-    public Request request() {
+    public ApiRequest request() {
         return request;
     }
 
     /** The answer, if it is no success or comes from another program; otherwise null. */
-    public @Nullable Problem problem() {
+    public @Nullable ApiProblem problem() {
         return problem;
     }
 

@@ -7,11 +7,11 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.TableSize;
+import io.blockdb.service.BlockRef;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Place;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -36,18 +36,19 @@ public final class EntryCalls {
      *
      * @param entry it, without its block. Its ledger is empty without shards
      */
-    public record Watched(Entry entry, long height, long timestamp, String author) {}
+    public record WatchedEntry(Entry entry, long height, long timestamp, String author) {}
 
     /** The newest entry of a key. The server refuses if the key is absent, or if its value was erased. */
-    public static Call<Entry> get(TableName table, byte[] key, @Nullable Object at, Detail detail) {
-        return Request.get("/api/v1/get")
+    public static ApiCall<Entry> get(TableName table, byte[] key, @Nullable Object at, EntryDetail detail) {
+        return ApiRequest.get("/api/v1/get")
                 .key(table, key)
                 .with("at", at)
                 .reading(found -> found(found, table, key, found.count("sequence_number"), detail));
     }
 
     /** Reads the answer to a get, which must be about the key that was asked for. */
-    static Entry found(Fields found, TableName table, byte[] key, long sequence, Detail detail) throws IOException {
+    static Entry found(ResponseFields found, TableName table, byte[] key, long sequence, EntryDetail detail)
+            throws IOException {
         if (!table.toString().equals(found.text("table")) || !Arrays.equals(key, found.bytes("key"))) {
             throw new IOException("it is about a different key than the one requested");
         }
@@ -55,53 +56,54 @@ public final class EntryCalls {
     }
 
     /** A page of the revisions of a key, oldest first. The server refuses if the key was never written. */
-    public static Call<Selection.Page> history(
+    public static ApiCall<PagedQuery.Page> history(
             TableName table, byte[] key, @Nullable String cursor, @Nullable Integer limit) {
-        Request request = Request.get("/api/v1/history")
+        ApiRequest request = ApiRequest.get("/api/v1/history")
                 .key(table, key)
                 .with("cursor", cursor)
                 .with("limit", limit);
         return request.reading(page -> {
             String ledger = page.text("ledger_id", "");
-            return Selection.Page.of(
+            return PagedQuery.Page.of(
                     page,
                     page.objects(
                             "revisions",
-                            each -> entry(each, table, key, each.count("sequence_number"), ledger, Detail.AUTHOR)));
+                            each -> entry(
+                                    each, table, key, each.count("sequence_number"), ledger, EntryDetail.AUTHOR)));
         });
     }
 
     /** The tables, sorted by name. */
-    public static Call<Tables> tables(@Nullable Object at, boolean sizes) {
-        return Request.get("/api/v1/tables")
+    public static ApiCall<Tables> tables(@Nullable Object at, boolean sizes) {
+        return ApiRequest.get("/api/v1/tables")
                 .with("at", at)
                 .with("sizes", sizes)
                 .reading(all ->
                         new Tables(all.objects("tables", EntryCalls::table), cut(all), all.number("entries", 0)));
     }
 
-    private static Moment.Table table(Fields table) throws IOException {
+    private static Moment.Table table(ResponseFields table) throws IOException {
         return new Moment.Table(
                 tableInfo(table),
-                table.has("entries") ? new TableSize(table.count("entries"), table.truth("entries_estimated")) : null,
+                table.has("entries") ? new TableSize(table.count("entries"), table.isTrue("entries_estimated")) : null,
                 retention(table),
-                table.has("proved") && table.truth("proved"));
+                table.has("proved") && table.isTrue("proved"));
     }
 
     /** Reads the retention rule of a table. */
-    public static RetentionRule retention(Fields table) throws IOException {
+    public static RetentionRule retention(ResponseFields table) throws IOException {
         return new RetentionRule(
                 RetentionRule.period(table.text("keep", "off")),
                 RetentionRule.period(table.text("erase_after", "off")));
     }
 
     /** Reads the properties of a table. */
-    public static TableInfo tableInfo(Fields table) throws IOException {
+    public static TableInfo tableInfo(ResponseFields table) throws IOException {
         return new TableInfo(
                 TableName.of(table.text("name")),
                 TablePolicy.parse(table.text("policy")),
-                table.truth("erasable"),
-                table.truth("declared"));
+                table.isTrue("erasable"),
+                table.isTrue("declared"));
     }
 
     /**
@@ -112,7 +114,7 @@ public final class EntryCalls {
      * @param from the first sequence, or null to begin now
      * @param lastEventId the event after which to go on, or null. It takes the place of {@code from}
      */
-    public static Request watch(
+    public static ApiRequest watch(
             String table,
             byte @Nullable [] key,
             byte @Nullable [] prefix,
@@ -120,7 +122,7 @@ public final class EntryCalls {
             @Nullable Long from,
             boolean values,
             @Nullable String lastEventId) {
-        return Request.get("/api/v1/watch")
+        return ApiRequest.get("/api/v1/watch")
                 .with("table", table)
                 .with("key", key)
                 .with("prefix", prefix)
@@ -128,17 +130,17 @@ public final class EntryCalls {
                 .with("from", lastEventId == null ? from : null)
                 .with("values", values)
                 .with("encoding", "base64")
-                .behind(lastEventId)
+                .lastEventId(lastEventId)
                 .accepting("text/event-stream");
     }
 
     /** Reads an event of the type {@code entry}. */
-    public static Watched watched(ServerEvent event) throws IOException {
+    public static WatchedEntry watched(ServerEvent event) throws IOException {
         try {
-            Fields fields = event.fields();
+            ResponseFields fields = event.fields();
             TableName table = TableName.of(fields.text("table"));
-            return new Watched(
-                    entry(fields, table, fields.bytes("key"), fields.count("sequence_number"), "", Detail.KEY),
+            return new WatchedEntry(
+                    entry(fields, table, fields.bytes("key"), fields.count("sequence_number"), "", EntryDetail.KEY),
                     fields.count("height"),
                     fields.count("timestamp"),
                     fields.text("author", ""));
@@ -153,7 +155,8 @@ public final class EntryCalls {
      * @param sequence -1 if a transaction has yet to commit it
      * @param ledger its ledger, unless it names one
      */
-    static Entry entry(Fields fields, TableName table, byte[] key, long sequence, String ledger, Detail detail)
+    static Entry entry(
+            ResponseFields fields, TableName table, byte[] key, long sequence, String ledger, EntryDetail detail)
             throws IOException {
         String kind = fields.text("kind", "put");
         long erasure = fields.number("erasure_sequence", -1);
@@ -162,23 +165,23 @@ public final class EntryCalls {
             case "put" -> erasure >= 0 || fields.isNull("value") ? Revision.State.ERASED : Revision.State.PRESENT;
             default -> throw new IOException("an entry has the kind '" + kind + "', not put or delete");
         };
-        boolean valued = state == Revision.State.PRESENT && (detail.has(Detail.VALUE) || fields.has("value"));
+        boolean valued = state == Revision.State.PRESENT && (detail.has(EntryDetail.VALUE) || fields.has("value"));
         byte[] value = valued ? fields.bytes("value") : null;
         return new Entry(
                 new Revision(table, key, sequence, state, value, fields.number("expires_at", 0), erasure),
                 fields.text("ledger_id", ledger),
-                sequence >= 0 && detail.has(Detail.PLACE) ? place(fields) : null,
-                sequence >= 0 && detail.has(Detail.AUTHOR) && fields.has("author")
+                sequence >= 0 && detail.has(EntryDetail.PLACE) ? place(fields) : null,
+                sequence >= 0 && detail.has(EntryDetail.AUTHOR) && fields.has("author")
                         ? new Entry.Author(fields.text("author"), fields.textOrNull("author_name"))
                         : null);
     }
 
-    static Place place(Fields fields) throws IOException {
-        return new Place(fields.count("height"), Hash.parse(fields.text("block_hash")), fields.count("timestamp"));
+    static BlockRef place(ResponseFields fields) throws IOException {
+        return new BlockRef(fields.count("height"), Hash.parse(fields.text("block_hash")), fields.count("timestamp"));
     }
 
     /** The moment that a listing has read; null if it names none. */
-    static @Nullable Cut cut(Fields listing) throws IOException {
+    static @Nullable Cut cut(ResponseFields listing) throws IOException {
         List<Long> heights = new ArrayList<>();
         if (listing.has("cut")) {
             for (String height : listing.text("cut").split("\\.", -1)) {

@@ -45,37 +45,39 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
         return new ProofCalls(ledger, cosigned, other);
     }
 
-    private <T> Call<T> signed(Request request, Call.Reader<byte[], T> parser) {
+    private <T> ApiCall<T> signed(ApiRequest request, ApiCall.Reader<byte[], T> parser) {
         request.with("ledger", ledger).with("cosigned", cosigned).slow();
         request.with("witnessed", wanted.witnessed()).with("stamped", wanted.stamped());
-        return Call.of(request, answer -> parser.read(answer.body()));
+        return ApiCall.of(request, response -> parser.read(response.body()));
     }
 
     /** The receipt of an entry of a key, or with null of its newest one. */
-    public Call<Receipt> receipt(TableName table, byte[] key, @Nullable Long sequence) {
-        return signed(Request.get("/api/v1/receipt").key(table, key).with("sequence", sequence), Receipt::parse);
+    public ApiCall<Receipt> receipt(TableName table, byte[] key, @Nullable Long sequence) {
+        return signed(ApiRequest.get("/api/v1/receipt").key(table, key).with("sequence", sequence), Receipt::parse);
     }
 
     /** The receipt of any entry. It needs the right to read the whole ledger. */
-    public Call<Receipt> receipt(long sequence) {
-        return signed(Request.get("/api/v1/ledger/receipt").with("sequence", sequence), Receipt::parse);
+    public ApiCall<Receipt> receipt(long sequence) {
+        return signed(ApiRequest.get("/api/v1/ledger/receipt").with("sequence", sequence), Receipt::parse);
     }
 
     /** The receipt of the layout; empty without shards. A release without shards forbids the question to most. */
-    public Call<Optional<Receipt>> layout() {
+    public ApiCall<Optional<Receipt>> layout() {
         return receipt(ShardLayout.TABLE, ShardLayout.KEY.getBytes(StandardCharsets.UTF_8), null)
                 .orEmpty(ErrorCode.NOT_FOUND, ErrorCode.FORBIDDEN);
     }
 
     /** One page of a proof of state. Without {@link StateQuestion#at()} it asks for the present. */
-    public Call<StateProof> state(StateQuestion question, int limit) {
+    public ApiCall<StateProof> state(StateQuestion question, int limit) {
         TableName table = question.table();
-        Request request = switch (question.kind()) {
-            case KEY -> Request.get("/api/v1/state/key").key(table, question.key());
+        ApiRequest request = switch (question.kind()) {
+            case KEY -> ApiRequest.get("/api/v1/state/key").key(table, question.key());
             case HISTORY ->
-                Request.get("/api/v1/state/history").key(table, question.key()).with("limit", limit);
+                ApiRequest.get("/api/v1/state/history")
+                        .key(table, question.key())
+                        .with("limit", limit);
             case PREFIX, RANGE ->
-                Request.get("/api/v1/state/scan")
+                ApiRequest.get("/api/v1/state/scan")
                         .with("encoding", "base64")
                         .with("table", table)
                         .with(question.kind() == StateQuestion.Kind.PREFIX ? "prefix" : "from", question.key())
@@ -87,35 +89,38 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
     }
 
     /** The evidence file of one key, or of all keys with a prefix. */
-    public static Call<byte[]> evidence(TableName table, boolean oneKey, byte[] key) {
-        Request request = Request.get("/api/v1/evidence")
+    public static ApiCall<byte[]> evidence(TableName table, boolean oneKey, byte[] key) {
+        ApiRequest request = ApiRequest.get("/api/v1/evidence")
                 .with("encoding", "base64")
                 .with("table", table)
                 .with(oneKey ? "key" : "prefix", key);
-        return Call.of(request.accepting("text/html, application/problem+json").slow(), Answer::body);
+        return ApiCall.of(
+                request.accepting("text/html, application/problem+json").slow(), ApiResponse::body);
     }
 
     /** The bundle of a transaction. */
-    public Call<Bundle> bundle(String transaction) {
-        return signed(Request.get("/api/v1/tx").segment(transaction).segment("receipt"), Bundle::parse);
+    public ApiCall<Bundle> bundle(String transaction) {
+        return signed(ApiRequest.get("/api/v1/tx").segment(transaction).segment("receipt"), Bundle::parse);
     }
 
     /** The newest checkpoint, with at least a number of blocks. */
-    public Call<Checkpoint> checkpoint(long atLeast) {
-        Request request = Request.get("/api/v1/ledger/checkpoint").with("at_least", atLeast == 0 ? null : atLeast);
+    public ApiCall<Checkpoint> checkpoint(long atLeast) {
+        ApiRequest request =
+                ApiRequest.get("/api/v1/ledger/checkpoint").with("at_least", atLeast == 0 ? null : atLeast);
         return signed(request.accepting(TEXT), Checkpoint::parse);
     }
 
     /** The proof that the first {@code from} blocks are unchanged among the first {@code to}. */
-    public Call<GrowthProof> consistency(long from, long to) {
-        Request request =
-                Request.get("/api/v1/ledger/consistency").with("from", from).with("to", to);
-        return Call.of(request, answer -> GrowthProof.parse(answer.body())).in(ledger);
+    public ApiCall<GrowthProof> consistency(long from, long to) {
+        ApiRequest request =
+                ApiRequest.get("/api/v1/ledger/consistency").with("from", from).with("to", to);
+        return ApiCall.of(request, response -> GrowthProof.parse(response.body()))
+                .in(ledger);
     }
 
     /** The keys that sign or have signed, oldest first. */
-    public Call<List<LedgerKey>> keys() {
-        return Request.get("/api/v1/ledger/keys")
+    public ApiCall<List<LedgerKey>> keys() {
+        return ApiRequest.get("/api/v1/ledger/keys")
                 .reading(all -> all.objects(
                         "keys",
                         each -> new LedgerKey(
@@ -128,19 +133,19 @@ public record ProofCalls(@Nullable LedgerId ledger, boolean cosigned, Wanted wan
     }
 
     /** Changes the key that signs. With {@code lost}, nothing proves the new one. */
-    public Call<KeyRotation> rotateKey(boolean lost) {
+    public ApiCall<KeyRotation> rotateKey(boolean lost) {
         JsonTree.Content body = json -> json.writeBooleanField("lost", lost);
-        Request request = Request.post("/api/v1/ledger/keys/rotate", Request.Repeat.UNSAFE_WRITE, body);
-        return Call.of(request.slow(), ProofCalls::rotation).in(ledger);
+        ApiRequest request = ApiRequest.post("/api/v1/ledger/keys/rotate", ApiRequest.Idempotency.UNSAFE_WRITE, body);
+        return ApiCall.of(request.slow(), ProofCalls::rotation).in(ledger);
     }
 
-    private static KeyRotation rotation(Answer answer) throws IOException, MalformedException {
-        Fields done = answer.success();
+    private static KeyRotation rotation(ApiResponse response) throws IOException, MalformedException {
+        ResponseFields done = response.success();
         List<VerifierKey> retired = new ArrayList<>();
         for (String key : done.items("retired", String.class)) {
             retired.add(VerifierKey.parse(key));
         }
-        byte[] handover = JsonTree.extract(answer.body(), "handover");
+        byte[] handover = JsonTree.extract(response.body(), "handover");
         return new KeyRotation(
                 VerifierKey.parse(done.text("vkey")), retired, handover == null ? null : Receipt.parse(handover));
     }

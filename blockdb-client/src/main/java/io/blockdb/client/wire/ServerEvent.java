@@ -16,7 +16,7 @@ public record ServerEvent(String id, String type, String data) {
      */
     public static final String PLACE = "";
 
-    Fields fields() throws IOException {
-        return Fields.parse(data.getBytes(StandardCharsets.UTF_8));
+    ResponseFields fields() throws IOException {
+        return ResponseFields.parse(data.getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -6,20 +6,20 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries requests to servers, and knows how long its program waits. {@link Attempts} decides what may be repeated.
+ * Carries requests to servers, and knows how long its program waits. {@link RetryingCall} decides what may be repeated.
  *
  * <p>Threading: any thread.
  */
 public interface Transport {
     /** Sends a request once. The future fails with a {@link CallException}. Cancelling it ends the exchange. */
-    CompletableFuture<Answer> exchange(URI server, Request request, @Nullable String token);
+    CompletableFuture<ApiResponse> exchange(URI server, ApiRequest request, @Nullable String token);
 
     /** The token for the next attempt, or null. */
     @Nullable
     String token();
 
     /** The patience for a call that begins now. */
-    Patience patience();
+    RetryPolicy retryPolicy();
 
     /** Runs the next attempt after a pause. */
     void after(Duration pause, Runnable attempt);
@@ -28,7 +28,7 @@ public interface Transport {
     String newIdempotencyKey();
 
     /** How long a program waits for one call. */
-    interface Patience {
+    interface RetryPolicy {
         /** The pause after a failure that allows another attempt; null to give up. */
         @Nullable
         Duration pauseAfter(CallException failure);

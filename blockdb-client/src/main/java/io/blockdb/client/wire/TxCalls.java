@@ -4,10 +4,10 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.proof.MalformedException;
-import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Task;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -23,8 +23,8 @@ public record TxCalls(String id) {
     private static final String PATH = "/api/v1/tx";
 
     /** Begins a transaction. One whose answer is lost has written nothing, and the server aborts it. */
-    public static Call<TxCalls> begin(boolean readOnly) {
-        return Request.post(PATH, Request.Repeat.READ, json -> {
+    public static ApiCall<TxCalls> begin(boolean readOnly) {
+        return ApiRequest.post(PATH, ApiRequest.Idempotency.READ, json -> {
                     if (readOnly) {
                         json.writeBooleanField("read_only", true);
                     }
@@ -32,15 +32,15 @@ public record TxCalls(String id) {
                 .reading(begun -> new TxCalls(begun.text("tx_id")));
     }
 
-    private Request request(String action, Request.Repeat repeat, JsonTree.Content body) {
-        return Request.post(PATH, repeat, body).segment(id).segment(action);
+    private ApiRequest request(String action, ApiRequest.Idempotency repeat, JsonTree.Content body) {
+        return ApiRequest.post(PATH, repeat, body).segment(id).segment(action);
     }
 
     /** As {@link EntryCalls#get}. With {@code lock}, it also locks the key. */
-    public Call<Entry> get(TableName table, byte[] key, Detail detail, boolean lock) {
-        return request("get", Request.Repeat.READ, json -> {
-                    begin(json, table, detail.has(Detail.AUTHOR));
-                    json.writeStringField("key", Request.base64(key));
+    public ApiCall<Entry> get(TableName table, byte[] key, EntryDetail detail, boolean lock) {
+        return request("get", ApiRequest.Idempotency.READ, json -> {
+                    begin(json, table, detail.has(EntryDetail.AUTHOR));
+                    json.writeStringField("key", ApiRequest.base64(key));
                     if (lock) {
                         json.writeBooleanField("for_update", true);
                     }
@@ -49,16 +49,16 @@ public record TxCalls(String id) {
     }
 
     /** A page of a range. */
-    public Call<Selection.Page> scan(TableName table, KeyRange range, Detail detail, @Nullable String cursor) {
-        return request("scan", Request.Repeat.READ, json -> {
-                    begin(json, table, detail.has(Detail.PLACE));
+    public ApiCall<PagedQuery.Page> scan(TableName table, KeyRange range, EntryDetail detail, @Nullable String cursor) {
+        return request("scan", ApiRequest.Idempotency.READ, json -> {
+                    begin(json, table, detail.has(EntryDetail.PLACE));
                     bound(json, "from", range.from());
                     bound(json, "to", range.to());
                     if (cursor != null) {
                         json.writeStringField("cursor", cursor);
                     }
                 })
-                .reading(page -> Selection.read(page, table, detail, true));
+                .reading(page -> PagedQuery.read(page, table, detail, true));
     }
 
     private static void begin(JsonGenerator json, TableName table, boolean authors) throws IOException {
@@ -71,13 +71,13 @@ public record TxCalls(String id) {
 
     private static void bound(JsonGenerator json, String name, byte @Nullable [] key) throws IOException {
         if (key != null) {
-            json.writeStringField(name, Request.base64(key));
+            json.writeStringField(name, ApiRequest.base64(key));
         }
     }
 
     /** A put or a delete. It is not repeated, because its first attempt could arrive after a later write of the key. */
-    public Call<Fields> write(Write write) {
-        return request(write.value() == null ? "delete" : "put", Request.Repeat.UNSAFE_WRITE, json -> {
+    public ApiCall<ResponseFields> write(Write write) {
+        return request(write.value() == null ? "delete" : "put", ApiRequest.Idempotency.UNSAFE_WRITE, json -> {
                     json.writeStringField("encoding", "base64");
                     write.to(json);
                 })
@@ -85,8 +85,8 @@ public record TxCalls(String id) {
     }
 
     /** Ends the transaction without writing. */
-    public Call<Fields> rollback() {
-        return request("rollback", Request.Repeat.READ, json -> {}).reading(done -> done);
+    public ApiCall<ResponseFields> rollback() {
+        return request("rollback", ApiRequest.Idempotency.READ, json -> {}).reading(done -> done);
     }
 
     /**
@@ -94,37 +94,38 @@ public record TxCalls(String id) {
      *
      * @return the entry that records the outcome; empty if nothing was written
      */
-    public CompletableFuture<Optional<Written>> commit(Errand errand) {
-        Call<Optional<Written>> commit =
-                request("commit", Request.Repeat.SAFE_WRITE, json -> {}).reading(TxCalls::committed);
-        return errand.send(commit)
+    public CompletableFuture<Optional<WriteResult>> commit(CancellableOperation operation) {
+        ApiCall<Optional<WriteResult>> commit =
+                request("commit", ApiRequest.Idempotency.SAFE_WRITE, json -> {}).reading(TxCalls::committed);
+        return operation
+                .send(commit)
                 .exceptionallyCompose(failure -> Task.cause(failure) instanceof CallException lost && lost.isInDoubt()
-                        ? settle(errand, lost)
+                        ? settle(operation, lost)
                         : CompletableFuture.failedFuture(failure));
     }
 
-    private static Optional<Written> committed(Fields done) throws IOException, MalformedException {
+    private static Optional<WriteResult> committed(ResponseFields done) throws IOException, MalformedException {
         if (!done.text("state").equals("committed")) {
             throw new IOException("the transaction is " + done.text("state") + ", not committed");
         }
         return recorded(done);
     }
 
-    private static Optional<Written> recorded(Fields done) throws IOException, MalformedException {
-        return done.has("sequence_number") ? Optional.of(Writer.written(done, 1)) : Optional.empty();
+    private static Optional<WriteResult> recorded(ResponseFields done) throws IOException, MalformedException {
+        return done.has("sequence_number") ? Optional.of(IdempotentWriter.written(done, 1)) : Optional.empty();
     }
 
     /** An open transaction stays in doubt, because the commit may still be on its way. */
-    private CompletableFuture<Optional<Written>> settle(Errand errand, CallException lost) {
-        record State(String name, String reason, Optional<Written> written) {}
-        Call<State> state = Request.get(PATH)
+    private CompletableFuture<Optional<WriteResult>> settle(CancellableOperation operation, CallException lost) {
+        record State(String name, String reason, Optional<WriteResult> written) {}
+        ApiCall<State> state = ApiRequest.get(PATH)
                 .segment(id)
                 .reading(found -> new State(found.text("state"), found.text("reason", ""), recorded(found)));
-        return errand.send(state).handle((found, unanswered) -> switch (unanswered == null ? found.name() : "open") {
+        return operation.send(state).handle((found, unanswered) -> switch (unanswered == null ? found.name() : "open") {
             case "committed" -> found.written();
             case "aborted" ->
                 throw new CompletionException(
-                        new CallException(lost.request(), errand.server(), Problem.aborted(found.reason())));
+                        new CallException(lost.request(), operation.server(), ApiProblem.aborted(found.reason())));
             default -> throw new CompletionException(lost);
         });
     }

@@ -33,9 +33,9 @@ public record Write(
         if (!table.equals(TableName.DEFAULT)) {
             json.writeStringField("table", table.toString());
         }
-        json.writeStringField("key", Request.base64(key));
+        json.writeStringField("key", ApiRequest.base64(key));
         if (value != null) {
-            json.writeStringField("value", Request.base64(value));
+            json.writeStringField("value", ApiRequest.base64(value));
         }
         if (ttlSeconds != 0) {
             json.writeNumberField("ttl_seconds", ttlSeconds);

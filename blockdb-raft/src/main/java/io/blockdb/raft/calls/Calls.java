@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets members call Java interfaces of each other over the Raft port. The methods of such an interface have different names,
- * declare {@link IOException}, and use the types that {@link Wire} knows. A call blocks a thread on both members.
+ * declare {@link IOException}, and use the types that {@link WireCodec} knows. A call blocks a thread on both members.
  *
  * <p>Threading: any thread.
  */
@@ -39,13 +39,13 @@ public final class Calls {
     private static final MethodDescriptor<byte[], byte[]> CALL =
             Rpc.method(NAME, "Call", MethodDescriptor.MethodType.UNARY);
 
-    private final Channels channels;
+    private final MemberChannels channels;
     private final Executor workers;
-    private final Map<String, Served> served = new ConcurrentHashMap<>();
+    private final Map<String, Endpoint> served = new ConcurrentHashMap<>();
 
-    private record Served(Object target, Method method) {}
+    private record Endpoint(Object target, Method method) {}
 
-    public Calls(Channels channels, Executor workers) {
+    public Calls(MemberChannels channels, Executor workers) {
         this.channels = channels;
         this.workers = workers;
     }
@@ -54,7 +54,7 @@ public final class Calls {
     public <T> void serve(Class<T> type, int shard, T target) {
         for (Method method : type.getMethods()) {
             method.setAccessible(true);
-            served.put(name(method, shard), new Served(target, method));
+            served.put(name(method, shard), new Endpoint(target, method));
         }
     }
 
@@ -79,14 +79,14 @@ public final class Calls {
         ByteWriter out = new ByteWriter(256).text(name(method, shard));
         Type[] types = method.getGenericParameterTypes();
         for (int i = 0; i < types.length; i++) {
-            Wire.write(out, types[i], arguments[i]);
+            WireCodec.write(out, types[i], arguments[i]);
         }
         byte[] answer = send(server, out.toBytes(), patience);
         ByteReader in = new ByteReader(server.raftAddress(), 0, answer, 0, answer.length);
-        if (Wire.read(in, CallFailure.class) instanceof CallFailure failure) {
+        if (WireCodec.read(in, CallFailure.class) instanceof CallFailure failure) {
             throw failure.exception();
         }
-        return Wire.read(in, method.getGenericReturnType());
+        return WireCodec.read(in, method.getGenericReturnType());
     }
 
     private byte[] send(Voter server, byte[] request, Duration patience) throws IOException {
@@ -121,22 +121,22 @@ public final class Calls {
         try {
             ByteReader in = new ByteReader("a call between members", 0, request, 0, request.length);
             String name = in.text();
-            Served call = served.get(name);
+            Endpoint call = served.get(name);
             if (call == null) {
                 throw new NotServedException("the member does not serve " + name);
             }
             Type[] types = call.method.getGenericParameterTypes();
             @Nullable Object[] arguments = new Object[types.length];
             for (int i = 0; i < types.length; i++) {
-                arguments[i] = Wire.read(in, types[i]);
+                arguments[i] = WireCodec.read(in, types[i]);
             }
-            Wire.write(out, CallFailure.class, null);
-            Wire.write(out, call.method.getGenericReturnType(), call.method.invoke(call.target, arguments));
+            WireCodec.write(out, CallFailure.class, null);
+            WireCodec.write(out, call.method.getGenericReturnType(), call.method.invoke(call.target, arguments));
         } catch (IOException | ReflectiveOperationException | RuntimeException e) {
             Throwable failure = e instanceof InvocationTargetException thrown ? thrown.getTargetException() : e;
             LOG.debug("a call of another member failed", failure);
             out.clear();
-            Wire.write(out, CallFailure.class, CallFailure.of(failure));
+            WireCodec.write(out, CallFailure.class, CallFailure.of(failure));
         }
         return out.toBytes();
     }

@@ -29,7 +29,7 @@ public final class EventLoops implements AutoCloseable {
         group = Epoll.isAvailable() ? new EpollEventLoopGroup(count, threads) : new NioEventLoopGroup(count, threads);
     }
 
-    /** Has a port use these threads. Calls that ask for it are also answered in them: see {@link Line}. */
+    /** Has a port use these threads. Calls that ask for it are also answered in them: see {@link PipelinedStream}. */
     public NettyServerBuilder serve(NettyServerBuilder port) {
         return port.channelType(NettyUtils.getServerChannelClass(group))
                 .bossEventLoopGroup(group)

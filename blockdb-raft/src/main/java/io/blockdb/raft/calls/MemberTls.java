@@ -39,10 +39,10 @@ import org.jspecify.annotations.Nullable;
 public final class MemberTls {
     private static final int ROUNDS = 100_000;
     private static final byte[] SALT = "blockdb cluster tls 1".getBytes(US_ASCII);
-    private static final byte[] PRIVATE_KEY_HEADER = Der.hex("302e020100300506032b657004220420");
-    private static final byte[] PUBLIC_KEY_HEADER = Der.hex("302a300506032b6570032100");
-    private static final byte[] ED25519 = Der.hex("300506032b6570");
-    private static final byte[] VERSION_3 = Der.hex("a003020102");
+    private static final byte[] PRIVATE_KEY_HEADER = DerEncoder.hex("302e020100300506032b657004220420");
+    private static final byte[] PUBLIC_KEY_HEADER = DerEncoder.hex("302a300506032b6570032100");
+    private static final byte[] ED25519 = DerEncoder.hex("300506032b6570");
+    private static final byte[] VERSION_3 = DerEncoder.hex("a003020102");
 
     private MemberTls() {}
 
@@ -69,7 +69,8 @@ public final class MemberTls {
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             KeyPair own = generator.generateKeyPair();
             return new MemberCertificate(
-                    new OneKey(own.getPrivate(), certificate(own.getPublic(), issuer)), new SignedBy(trusted));
+                    new SingleKeyManager(own.getPrivate(), certificate(own.getPublic(), issuer)),
+                    new SingleIssuerTrustManager(trusted));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException(
                     "this Java cannot encrypt connections between members: " + e.getMessage(), e);
@@ -93,32 +94,35 @@ public final class MemberTls {
         new SecureRandom().nextBytes(serial);
         // Positive, and never with a leading zero.
         serial[0] = (byte) ((serial[0] & 0x7f) | 0x40);
-        byte[] content = Der.value(
-                Der.SEQUENCE,
+        byte[] content = DerEncoder.value(
+                DerEncoder.SEQUENCE,
                 VERSION_3,
-                Der.value(Der.INTEGER, serial),
+                DerEncoder.value(DerEncoder.INTEGER, serial),
                 ED25519,
-                Der.name("blockdb cluster"),
-                Der.value(
-                        Der.SEQUENCE,
-                        Der.value(Der.GENERALIZED_TIME, "20200101000000Z".getBytes(US_ASCII)),
-                        Der.value(Der.GENERALIZED_TIME, "99991231235959Z".getBytes(US_ASCII))),
-                Der.name("member"),
+                DerEncoder.name("blockdb cluster"),
+                DerEncoder.value(
+                        DerEncoder.SEQUENCE,
+                        DerEncoder.value(DerEncoder.GENERALIZED_TIME, "20200101000000Z".getBytes(US_ASCII)),
+                        DerEncoder.value(DerEncoder.GENERALIZED_TIME, "99991231235959Z".getBytes(US_ASCII))),
+                DerEncoder.name("member"),
                 subject.getEncoded());
         Signature signature = Signature.getInstance("Ed25519");
         signature.initSign(issuer);
         signature.update(content);
-        byte[] certificate =
-                Der.value(Der.SEQUENCE, content, ED25519, Der.value(Der.BIT_STRING, new byte[1], signature.sign()));
+        byte[] certificate = DerEncoder.value(
+                DerEncoder.SEQUENCE,
+                content,
+                ED25519,
+                DerEncoder.value(DerEncoder.BIT_STRING, new byte[1], signature.sign()));
         return (X509Certificate)
                 CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(certificate));
     }
 
     /** Trusts what one key signed. */
-    private static final class SignedBy extends X509ExtendedTrustManager {
+    private static final class SingleIssuerTrustManager extends X509ExtendedTrustManager {
         private final PublicKey issuer;
 
-        SignedBy(PublicKey issuer) {
+        SingleIssuerTrustManager(PublicKey issuer) {
             this.issuer = issuer;
         }
 
@@ -171,13 +175,13 @@ public final class MemberTls {
     }
 
     /** Shows the same certificate to everybody. */
-    private static final class OneKey extends X509ExtendedKeyManager {
+    private static final class SingleKeyManager extends X509ExtendedKeyManager {
         private static final String ALIAS = "member";
 
         private final PrivateKey key;
         private final X509Certificate certificate;
 
-        OneKey(PrivateKey key, X509Certificate certificate) {
+        SingleKeyManager(PrivateKey key, X509Certificate certificate) {
             this.key = key;
             this.certificate = certificate;
         }

@@ -46,7 +46,7 @@ public final class RaftPort {
      */
     static @Nullable Executor executorOf(ServerCall<?, ?> call, Metadata headers) {
         boolean direct = call.getMethodDescriptor().getType() == MethodType.BIDI_STREAMING
-                && headers.containsKey(Identity.CALLER);
+                && headers.containsKey(RecipientId.CALLER);
         return direct ? Runnable::run : null;
     }
 
@@ -84,7 +84,7 @@ public final class RaftPort {
      * @param callBroke is run when a call of Raft breaks off
      */
     public static ServerInterceptor membersOnly(
-            IntFunction<Identity> identities,
+            IntFunction<RecipientId> identities,
             BooleanSupplier closing,
             Predicate<RaftGroupId> away,
             Runnable callBroke) {
@@ -109,7 +109,7 @@ public final class RaftPort {
                 }
                 String difference = Rpc.isForAnybody(call.getMethodDescriptor())
                         ? ""
-                        : identities.apply(ShardHeader.of(headers)).difference(Identity.of(headers));
+                        : identities.apply(ShardHeader.of(headers)).difference(RecipientId.of(headers));
                 return difference.isEmpty() ? next.startCall(call, headers) : refuse(call, STRANGER, difference);
             }
         };

@@ -26,7 +26,7 @@ public final class Rpc {
 
     /** A method whose requests and answers are plain bytes. */
     public static MethodDescriptor<byte[], byte[]> method(String service, String name, MethodType type) {
-        Bytes bytes = new Bytes();
+        BytesMarshaller bytes = new BytesMarshaller();
         return MethodDescriptor.newBuilder(bytes, bytes)
                 .setType(type)
                 .setFullMethodName(service + "/" + name)
@@ -63,10 +63,10 @@ public final class Rpc {
     }
 
     /** Messages are arrays of bytes. gRPC copies them once, because their length is known. */
-    private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
+    private static final class BytesMarshaller implements MethodDescriptor.Marshaller<byte[]> {
         @Override
         public InputStream stream(byte[] value) {
-            return new KnownBytes(value);
+            return new KnownLengthStream(value);
         }
 
         @Override
@@ -84,8 +84,8 @@ public final class Rpc {
         }
     }
 
-    private static final class KnownBytes extends ByteArrayInputStream implements KnownLength, Drainable {
-        KnownBytes(byte[] bytes) {
+    private static final class KnownLengthStream extends ByteArrayInputStream implements KnownLength, Drainable {
+        KnownLengthStream(byte[] bytes) {
             super(bytes);
         }
 

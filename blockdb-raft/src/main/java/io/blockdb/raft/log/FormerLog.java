@@ -64,7 +64,7 @@ public final class FormerLog {
         this.files = LogFiles.segments(log);
         AppliedPoint recorded = AppliedPoint.read(directory, group);
         LedgerPoint head = engine.head();
-        TermIndex ofHead = head == null ? null : Positions.termIndex(group, head.position());
+        TermIndex ofHead = head == null ? null : RaftPositions.termIndex(group, head.position());
         this.applied = later(
                 ofHead == null ? TermIndex.INITIAL_VALUE : ofHead,
                 recorded == null ? TermIndex.INITIAL_VALUE : TermIndex.valueOf(recorded.term(), recorded.index()));
@@ -92,7 +92,7 @@ public final class FormerLog {
     /** Applies the entries that the ledger lacks. */
     public void replay(Engine engine) throws IOException {
         long before = engine.publishedBlocks();
-        TermIndex ofHead = Positions.termIndex(group, engine.appliedPosition());
+        TermIndex ofHead = RaftPositions.termIndex(group, engine.appliedPosition());
         long next = later(applied, ofHead == null ? applied : ofHead).getIndex() + 1;
         for (LogSegmentPath file : files) {
             for (LogEntryProto entry : LogFiles.read(file)) {
@@ -116,10 +116,10 @@ public final class FormerLog {
         }
         byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
         ByteReader in = new ByteReader("the former Raft log", 0, bytes, 0, bytes.length);
-        ProposalHead head = ProposalHead.read(in);
+        ProposalHeader head = ProposalHeader.read(in);
         List<Batch> batches = head.term() == entry.getTerm() ? ProposalCodec.read(in) : List.of();
         if (!batches.isEmpty()) {
-            Position position = Positions.of(group, entry.getTerm(), entry.getIndex());
+            Position position = RaftPositions.of(group, entry.getTerm(), entry.getIndex());
             engine.apply(new Proposal(position, head.timestamp(), null, batches));
             engine.publish(position);
         }

@@ -27,7 +27,7 @@ public final class Generation {
     }
 
     /** Draws the id of a group of a generation. */
-    static UUID draw(long generation) {
+    static UUID newGroupId(long generation) {
         UUID random = UUID.randomUUID();
         long high = (generation << SHIFT) | (VERSION << 12) | (random.getMostSignificantBits() & 0xfff);
         return new UUID(high, random.getLeastSignificantBits());

@@ -22,12 +22,12 @@ public final class GroupIds {
     }
 
     /** Draws the id of a new group. Only shard 0 has a {@link Generation}. */
-    public static RaftGroupId draw(int shard, long generation) {
+    public static RaftGroupId generate(int shard, long generation) {
         UUID random = UUID.randomUUID();
         long high = (random.getMostSignificantBits() & ~0xf000L) | (SHARD_VERSION << 12);
         return RaftGroupId.valueOf(
                 shard == 0
-                        ? Generation.draw(generation)
+                        ? Generation.newGroupId(generation)
                         : new UUID(high, (random.getLeastSignificantBits() & ~0xffffL) | shard));
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OpenLogFile {
     /** The private members of Ratis that are needed. */
-    private static final class Members {
+    private static final class RatisInternals {
         private static final Method CACHE = method(SegmentedRaftLog.class, "getRaftLogCache");
         private static final Method SEGMENT = method(SegmentedRaftLogCache.class, "getOpenSegment");
         private static final Method ROLL = method(SegmentedRaftLogCache.class, "rollOpenSegment", boolean.class);
@@ -34,7 +34,7 @@ public final class OpenLogFile {
     /** Fails at the start, and not at the first erasure, if another version of Ratis lacks what this class calls. */
     public static void requireSupported() throws IOException {
         try {
-            MethodHandles.lookup().ensureInitialized(Members.class);
+            MethodHandles.lookup().ensureInitialized(RatisInternals.class);
         } catch (IllegalAccessException | LinkageError e) {
             throw new IOException(
                     "this version of Ratis closes its log files in another way, so erased values would stay in them."
@@ -69,7 +69,7 @@ public final class OpenLogFile {
      */
     public static void prepareClosing(RaftLog log) {
         try {
-            ((AwaitToRun) Members.EVICTION.get(log)).close();
+            ((AwaitToRun) RatisInternals.EVICTION.get(log)).close();
         } catch (IllegalAccessException e) {
             throw new IllegalStateException(e);
         }
@@ -80,13 +80,13 @@ public final class OpenLogFile {
         SegmentedRaftLog files = (SegmentedRaftLog) log;
         AutoCloseableLock lock = files.writeLock();
         try (lock) {
-            Object cache = Members.CACHE.invoke(files);
-            @Nullable Object segment = Members.SEGMENT.invoke(cache);
+            Object cache = RatisInternals.CACHE.invoke(files);
+            @Nullable Object segment = RatisInternals.SEGMENT.invoke(cache);
             if (segment != null
-                    && (boolean) Members.HAS_ENTRIES.invoke(segment)
-                    && (long) Members.START.invoke(segment) <= index) {
-                Members.ROLL.invoke(cache, true);
-                Members.ROLL_FILE.invoke(Members.WRITER.get(files), segment);
+                    && (boolean) RatisInternals.HAS_ENTRIES.invoke(segment)
+                    && (long) RatisInternals.START.invoke(segment) <= index) {
+                RatisInternals.ROLL.invoke(cache, true);
+                RatisInternals.ROLL_FILE.invoke(RatisInternals.WRITER.get(files), segment);
             }
         } catch (ReflectiveOperationException e) {
             throw new IOException("the Raft log cannot begin another file: " + e, e);

@@ -26,7 +26,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches of a proposal as bytes, behind the {@link ProposalHead}.
+ * The batches of a proposal as bytes, behind the {@link ProposalHeader}.
  *
  * <pre>
  *   varint batches, then for each:

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Makes the moves of {@link Census#plan}. It runs on the leader of shard 0 and stores nothing, so the next leader goes on
+ * Makes the moves of {@link ClusterTopology#plan}. It runs on the leader of shard 0 and stores nothing, so the next leader goes on
  * where it has stopped. One replica is copied at a time, and the old one leaves only when the new one serves.
  *
  * <p>Threading: one thread at a time.
@@ -36,32 +36,32 @@ public final class Balancer {
 
     private final Calls calls;
     private final Map<Integer, Long> handedOverAt = new HashMap<>();
-    private Set<Move> before = Set.of();
-    private final Set<Move> announced = new HashSet<>();
+    private Set<RebalanceMove> before = Set.of();
+    private final Set<RebalanceMove> announced = new HashSet<>();
 
     public Balancer(Calls calls) {
         this.calls = calls;
     }
 
     /** Makes the next moves. Returns whether any can be made. */
-    public boolean step(Census census, ShardLayout layout) {
-        List<Move> possible = census.plan(layout).stream()
+    public boolean step(ClusterTopology topology, ShardLayout layout) {
+        List<RebalanceMove> possible = topology.plan(layout).stream()
                 .filter(move -> move.waitsFor().isEmpty())
-                .sorted(Comparator.comparing(move -> census.of(move.shard(), move.member()) == null))
+                .sorted(Comparator.comparing(move -> topology.of(move.shard(), move.member()) == null))
                 .toList();
         Set<Integer> touched = new HashSet<>();
         boolean copying = false;
-        for (Move move : possible) {
-            ReplicaStatus leader = Objects.requireNonNull(census.leader(move.shard()));
-            boolean copies = move.kind() == Move.Kind.ADD && leader.blocks() > NEW_BLOCKS;
+        for (RebalanceMove move : possible) {
+            ReplicaStatus leader = Objects.requireNonNull(topology.leader(move.shard()));
+            boolean copies = move.kind() == RebalanceMove.Kind.ADD && leader.blocks() > NEW_BLOCKS;
             if ((copies && copying) || isTooSoon(move) || !touched.add(move.shard())) {
                 continue;
             }
             copying |= copies;
             // The servers answer at different moments, so one census may show a state that never was.
             if (before.contains(move)) {
-                make(move, census.serverOf(leader), census.of(move.shard(), move.member()));
-                if (move.kind() == Move.Kind.REMOVE) {
+                make(move, topology.serverOf(leader), topology.of(move.shard(), move.member()));
+                if (move.kind() == RebalanceMove.Kind.REMOVE) {
                     break; // It takes a while, so the census is old now.
                 }
             }
@@ -71,12 +71,12 @@ public final class Balancer {
         return !touched.isEmpty();
     }
 
-    private boolean isTooSoon(Move move) {
+    private boolean isTooSoon(RebalanceMove move) {
         Long last = handedOverAt.get(move.shard());
-        return move.kind() == Move.Kind.LEAD && last != null && System.nanoTime() - last < LEAD_NANOS;
+        return move.kind() == RebalanceMove.Kind.LEAD && last != null && System.nanoTime() - last < LEAD_NANOS;
     }
 
-    private void make(Move move, Voter leader, @Nullable ReplicaStatus replica) {
+    private void make(RebalanceMove move, Voter leader, @Nullable ReplicaStatus replica) {
         int shard = move.shard();
         String nodeId = move.member().nodeId();
         Holder member = calls.at(move.member(), Holder.class, 0, ANSWER);

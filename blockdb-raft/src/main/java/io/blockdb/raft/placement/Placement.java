@@ -28,26 +28,26 @@ public final class Placement {
     private final List<List<String>> holders = new ArrayList<>();
     private final Map<Integer, String> leaders = new TreeMap<>();
 
-    private record Pair(int shard, String member, long score) {}
+    private record Candidate(int shard, String member, long score) {}
 
     /** @param names at least one */
     Placement(Collection<String> names, int shards, int replicas) {
         this.members = names.stream().sorted().toList();
-        List<Pair> pairs = new ArrayList<>();
+        List<Candidate> pairs = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
             holders.add(new ArrayList<>());
             for (String member : members) {
-                pairs.add(new Pair(shard, member, score(shard, member)));
+                pairs.add(new Candidate(shard, member, score(shard, member)));
             }
         }
-        pairs.sort(Comparator.comparingLong(Pair::score).reversed());
+        pairs.sort(Comparator.comparingLong(Candidate::score).reversed());
         int share = replicas * (shards - 1) / members.size();
         for (int room : List.of(share, share + 1, shards)) {
-            for (Pair pair : pairs) {
-                List<String> chosen = holders.get(pair.shard);
-                if (!chosen.contains(pair.member)
-                        && (pair.shard == 0 || (chosen.size() < replicas && load(pair.member) < room))) {
-                    chosen.add(pair.member);
+            for (Candidate candidate : pairs) {
+                List<String> chosen = holders.get(candidate.shard);
+                if (!chosen.contains(candidate.member)
+                        && (candidate.shard == 0 || (chosen.size() < replicas && load(candidate.member) < room))) {
+                    chosen.add(candidate.member);
                 }
             }
         }

@@ -28,9 +28,9 @@ public final class OverTheWire {
 
     private static Object sent(Type type, Object value) throws IOException {
         ByteWriter out = new ByteWriter(0);
-        Wire.write(out, type, value);
+        WireCodec.write(out, type, value);
         ByteReader in = new ByteReader("test", 0, out.array(), 0, out.size());
-        Object received = Wire.read(in, type);
+        Object received = WireCodec.read(in, type);
         in.expectEnd(type.toString());
         return received;
     }

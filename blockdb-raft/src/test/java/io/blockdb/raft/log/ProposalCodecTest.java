@@ -81,10 +81,10 @@ class ProposalCodecTest {
     }
 
     private static byte[] encode(List<Batch> batches) {
-        ByteWriter out = ProposalHead.begin(3, 4, 5);
+        ByteWriter out = ProposalHeader.begin(3, 4, 5);
         ProposalCodec.write(out, batches);
         byte[] bytes = out.toBytes();
-        ProposalHead.complete(bytes, 6, 7, Hash.ZERO);
+        ProposalHeader.complete(bytes, 6, 7, Hash.ZERO);
         return bytes;
     }
 
@@ -108,7 +108,7 @@ class ProposalCodecTest {
     void whatIsReadIsWhatWasWritten() throws IOException {
         byte[] bytes = golden();
         ByteReader in = reader(bytes);
-        assertEquals(new ProposalHead(3, 4, 5, 6, 7, Hash.ZERO), ProposalHead.read(in));
+        assertEquals(new ProposalHeader(3, 4, 5, 6, 7, Hash.ZERO), ProposalHeader.read(in));
         List<Batch> batches = ProposalCodec.read(in);
         assertEquals(HexFormat.of().formatHex(bytes), HexFormat.of().formatHex(encode(batches)));
     }
@@ -121,9 +121,9 @@ class ProposalCodecTest {
         assertEquals(
                 "01000002" + "20056e6f7465730100" + "21056e6f7465738301"
                         + HexFormat.of().formatHex(root.encode()) + "00",
-                HexFormat.of().formatHex(bytes, ProposalHead.LENGTH, bytes.length));
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
         ByteReader in = reader(bytes);
-        ProposalHead.read(in);
+        ProposalHeader.read(in);
         assertEquals(operations, ProposalCodec.read(in).get(0).operations());
     }
 
@@ -141,9 +141,9 @@ class ProposalCodecTest {
                         + "1d0168056e6f7465730109017200"
                         + "1e01680000"
                         + "1f056e6f74657300000000000000010000000000000002ffffffffffffffff000000000000000300",
-                HexFormat.of().formatHex(bytes, ProposalHead.LENGTH, bytes.length));
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
         ByteReader in = reader(bytes);
-        ProposalHead.read(in);
+        ProposalHeader.read(in);
         assertEquals(HexFormat.of().formatHex(bytes), HexFormat.of().formatHex(encode(ProposalCodec.read(in))));
     }
 
@@ -157,9 +157,9 @@ class ProposalCodecTest {
                         + "11056e6f7465730103"
                         + "12056e6f746573" + "00" + "010104" + "0000000000000005" + "0000000000000006"
                         + "01056e6f74657301010102" + "0000000000000000" + "00",
-                HexFormat.of().formatHex(bytes, ProposalHead.LENGTH, bytes.length));
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
         ByteReader in = reader(bytes);
-        ProposalHead.read(in);
+        ProposalHeader.read(in);
         List<Batch> batches = ProposalCodec.read(in);
         assertEquals(3, batches.get(0).conditions().size());
         assertTrue(batches.get(0).hasFormerRules());
@@ -171,10 +171,10 @@ class ProposalCodecTest {
         Batch erasure = new Batch("", List.of(new Operation.Erase(1, "")), List.of(Batch.NO_SALT), null);
         for (Batch batch : List.of(conditions().get(0), erasure)) {
             byte[] bytes = encode(List.of(batch));
-            assertEquals(27, bytes[ProposalHead.LENGTH + 4]);
+            assertEquals(27, bytes[ProposalHeader.LENGTH + 4]);
 
             ByteReader in = reader(bytes);
-            ProposalHead.read(in);
+            ProposalHeader.read(in);
             Batch read = ProposalCodec.read(in).get(0);
             assertFalse(read.hasFormerRules());
             assertEquals(batch.conditions().size(), read.conditions().size());
@@ -187,9 +187,9 @@ class ProposalCodecTest {
         byte[] bytes = encode(List.of(new Batch("", List.of(end), List.of(Batch.NO_SALT), null)));
         assertEquals(
                 "01000001" + "13" + "027431" + "00" + "046c617465" + "00",
-                HexFormat.of().formatHex(bytes, ProposalHead.LENGTH, bytes.length));
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
         ByteReader in = reader(bytes);
-        ProposalHead.read(in);
+        ProposalHeader.read(in);
         assertEquals(List.of(end), ProposalCodec.read(in).get(0).operations());
     }
 
@@ -205,9 +205,9 @@ class ProposalCodecTest {
                 "01000003" + "14" + "056e6f746573" + "0169" + "09612c20623a64657363" + "00" + "16" + "056e6f746573"
                         + "0175" + "0161" + "00" + "15" + "056e6f746573"
                         + "0169" + "00",
-                HexFormat.of().formatHex(bytes, ProposalHead.LENGTH, bytes.length));
+                HexFormat.of().formatHex(bytes, ProposalHeader.LENGTH, bytes.length));
         ByteReader in = reader(bytes);
-        ProposalHead.read(in);
+        ProposalHeader.read(in);
         assertEquals(operations, ProposalCodec.read(in).get(0).operations());
     }
 
@@ -223,7 +223,7 @@ class ProposalCodecTest {
             assertThrows(
                     CorruptionException.class,
                     () -> {
-                        ProposalHead.read(in);
+                        ProposalHeader.read(in);
                         ProposalCodec.read(in);
                     },
                     "a proposal of " + length + " bytes");

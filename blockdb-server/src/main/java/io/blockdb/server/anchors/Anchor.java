@@ -1,6 +1,6 @@
 package io.blockdb.server.anchors;
 
-import io.blockdb.anchors.Acceptance;
+import io.blockdb.anchors.AnchorAcceptance;
 import java.io.IOException;
 
 /**
@@ -10,7 +10,7 @@ import java.io.IOException;
  */
 public interface Anchor {
     /** What the anchor is. */
-    Acceptance.Kind kind();
+    AnchorAcceptance.Kind kind();
 
     /** Its name in files, metrics and messages. It has no white space, and no other anchor has it. */
     default String name() {
@@ -26,14 +26,14 @@ public interface Anchor {
      *
      * @throws InconsistentException if the anchor knows another history
      */
-    default void check(Submission submission) throws IOException {}
+    default void check(AnchorSubmission submission) throws IOException {}
 
     /**
      * Hands a checkpoint over. After a failure or a change of the leader, the same one may come again.
      *
-     * @return the evidence that {@link Acceptance.Kind} describes
+     * @return the evidence that {@link AnchorAcceptance.Kind} describes
      * @throws InconsistentException if the anchor knows another history. That is an alarm
      * @throws IOException if the anchor has not accepted it for another reason. The message is shown in {@code /health}
      */
-    byte[] send(Submission submission) throws IOException;
+    byte[] send(AnchorSubmission submission) throws IOException;
 }

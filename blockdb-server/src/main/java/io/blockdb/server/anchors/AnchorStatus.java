@@ -1,6 +1,6 @@
 package io.blockdb.server.anchors;
 
-import io.blockdb.anchors.Acceptance;
+import io.blockdb.anchors.AnchorAcceptance;
 
 /**
  * How far one anchor is with one ledger.
@@ -17,7 +17,7 @@ import io.blockdb.anchors.Acceptance;
 public record AnchorStatus(
         int shard,
         String name,
-        Acceptance.Kind kind,
+        AnchorAcceptance.Kind kind,
         long blocks,
         long acceptedAt,
         long ageSeconds,

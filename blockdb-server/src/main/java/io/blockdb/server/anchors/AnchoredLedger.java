@@ -1,8 +1,8 @@
 package io.blockdb.server.anchors;
 
-import io.blockdb.anchors.Acceptance;
+import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchorFiles;
-import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.base.LedgerId;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.Checkpoint;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides which checkpoint of one ledger the anchors get, and keeps what they have accepted.
  *
- * <p>Threading: {@link #look} in the schedule's thread, the rest in any.
+ * <p>Threading: {@link #poll} in the schedule's thread, the rest in any.
  */
 final class AnchoredLedger {
     private static final Logger LOG = LoggerFactory.getLogger(AnchoredLedger.class);
@@ -34,13 +34,13 @@ final class AnchoredLedger {
     private final Environment environment;
     private final Path dataDirectory;
     private final long intervalNanos;
-    private final List<Delivery> deliveries;
-    private final Following following;
+    private final List<AnchorDelivery> deliveries;
+    private final LeaderPoller leaderPoller;
 
     private volatile @Nullable AnchorFiles files;
-    private volatile List<Anchored> newest = List.of();
+    private volatile List<AnchoredCheckpoint> newest = List.of();
     private volatile @Nullable Checkpoint offered;
-    private volatile Trouble trouble = Trouble.NONE;
+    private volatile AnchorFailure failure = AnchorFailure.NONE;
     private volatile boolean held;
     private volatile boolean closed;
     private long offeredAt;
@@ -58,16 +58,16 @@ final class AnchoredLedger {
         this.environment = environment;
         this.dataDirectory = dataDirectory;
         this.intervalNanos = interval.toNanos();
-        this.following = new Following(node, shard, interval);
+        this.leaderPoller = new LeaderPoller(node, shard, interval);
         this.deliveries = anchors.stream()
-                .map(anchor -> new Delivery(anchor, this, interval))
+                .map(anchor -> new AnchorDelivery(anchor, this, interval))
                 .toList();
     }
 
     /** Offers a new checkpoint if it is time. A member that does not lead asks the leader what it has sent. */
-    void look() {
+    void poll() {
         try {
-            long blocks = Submission.blocks(replica);
+            long blocks = AnchorSubmission.blocks(replica);
             held = true;
             if (files == null) {
                 AnchorFiles found = files();
@@ -77,7 +77,7 @@ final class AnchoredLedger {
             ClusterRole role = replica.clusterRole();
             if (role != null && !role.leads()) {
                 offered = null;
-                trouble = Trouble.NONE;
+                failure = AnchorFailure.NONE;
                 follow();
             } else {
                 offer(blocks);
@@ -86,10 +86,10 @@ final class AnchoredLedger {
             offered = null;
             held = false;
         } catch (IOException | RuntimeException e) {
-            Trouble before = trouble;
-            trouble = Trouble.of(e);
-            if (!closed && !trouble.equals(before)) {
-                LOG.warn("no checkpoint of {} goes to the anchors: {}", this, trouble.problem());
+            AnchorFailure before = failure;
+            failure = AnchorFailure.of(e);
+            if (!closed && !failure.equals(before)) {
+                LOG.warn("no checkpoint of {} goes to the anchors: {}", this, failure.problem());
             }
         }
     }
@@ -97,7 +97,7 @@ final class AnchoredLedger {
     private void offer(long blocks) throws IOException {
         Checkpoint last = offered;
         boolean waits = System.nanoTime() - offeredAt < intervalNanos;
-        if (last == null ? waits && trouble.alarm() : waits || last.treeSize() == blocks) {
+        if (last == null ? waits && failure.alarm() : waits || last.treeSize() == blocks) {
             return;
         }
         offeredAt = System.nanoTime();
@@ -107,36 +107,37 @@ final class AnchoredLedger {
                 // The files may have been moved away to end an alarm.
                 reload();
             }
-            for (Anchored accepted : newest) {
+            for (AnchoredCheckpoint accepted : newest) {
                 submission(checkpoint, 0).requireContinues(accepted.checkpoint());
             }
         } catch (InconsistentException e) {
             offered = null;
             throw new InconsistentException(e.getMessage() + ", says this server's own record in anchors/");
         }
-        trouble = Trouble.NONE;
+        failure = AnchorFailure.NONE;
         offered = checkpoint;
     }
 
     private void follow() throws IOException {
-        LeadersNews news = following.poll(replica.leaderId());
+        AnchorUpdate news = leaderPoller.poll(replica.leaderId());
         if (news == null) {
             return;
         }
-        for (Anchored stamp : news.stamps()) {
+        for (AnchoredCheckpoint stamp : news.stamps()) {
             keepStamp(stamp);
         }
-        for (Anchored each : news.newest()) {
+        for (AnchoredCheckpoint each : news.newest()) {
             if (!each.acceptances().stream().allMatch(acceptance -> has(acceptance, each.size()))) {
                 add(each);
             }
         }
-        following.stored(news);
-        deliveries.forEach(each -> each.follow(news.troubles().getOrDefault(each.anchor.name(), Trouble.NONE)));
+        leaderPoller.markStored(news);
+        deliveries.forEach(
+                each -> each.adoptLeaderFailure(news.troubles().getOrDefault(each.anchor.name(), AnchorFailure.NONE)));
     }
 
     /** Whether an acceptance is stored, or a newer one of its anchor. */
-    private boolean has(Acceptance acceptance, long size) {
+    private boolean has(AnchorAcceptance acceptance, long size) {
         return newest.stream()
                 .anyMatch(own -> own.size() > size
                         ? own.by(acceptance.anchor()) != null
@@ -144,22 +145,23 @@ final class AnchoredLedger {
     }
 
     /** Answers a member that has the stamps of up to {@code after} blocks. */
-    LeadersNews news(long after) throws IOException {
-        List<Anchored> known = newest;
+    AnchorUpdate updateAfter(long after) throws IOException {
+        List<AnchoredCheckpoint> known = newest;
         long stamped = known.stream()
-                .filter(each -> !each.of(Acceptance.Kind.STAMP).isEmpty())
-                .mapToLong(Anchored::size)
+                .filter(each -> !each.of(AnchorAcceptance.Kind.STAMP).isEmpty())
+                .mapToLong(AnchoredCheckpoint::size)
                 .max()
                 .orElse(0);
-        List<Anchored> stamps = stamped > after ? files().stamps(after, Anchors.STAMPS_OF_PAGE) : List.of();
-        boolean more = stamps.size() == Anchors.STAMPS_OF_PAGE;
-        Map<String, Trouble> troubles = new HashMap<>();
-        deliveries.forEach(each -> troubles.put(each.anchor.name(), each.trouble(trouble)));
-        return new LeadersNews(
+        List<AnchoredCheckpoint> stamps =
+                stamped > after ? files().stamps(after, AnchorScheduler.STAMPS_OF_PAGE) : List.of();
+        boolean more = stamps.size() == AnchorScheduler.STAMPS_OF_PAGE;
+        Map<String, AnchorFailure> troubles = new HashMap<>();
+        deliveries.forEach(each -> troubles.put(each.anchor.name(), each.failure(failure)));
+        return new AnchorUpdate(
                 troubles, known, stamps, more ? stamps.get(stamps.size() - 1).size() : stamped);
     }
 
-    private synchronized void keepStamp(Anchored stamp) throws IOException {
+    private synchronized void keepStamp(AnchoredCheckpoint stamp) throws IOException {
         if (!closed) {
             files().keepStamp(stamp);
         }
@@ -188,36 +190,36 @@ final class AnchoredLedger {
         return offered;
     }
 
-    Submission submission(Checkpoint checkpoint, long accepted) {
-        return new Submission(shard, replica, checkpoint, accepted);
+    AnchorSubmission submission(Checkpoint checkpoint, long accepted) {
+        return new AnchorSubmission(shard, replica, checkpoint, accepted);
     }
 
     /** As {@link AnchorFiles#newest}. */
-    List<Anchored> newest() {
+    List<AnchoredCheckpoint> newest() {
         return newest;
     }
 
-    synchronized void add(Anchored accepted) throws IOException {
+    synchronized void add(AnchoredCheckpoint accepted) throws IOException {
         if (!closed) {
             newest = files().add(accepted);
         }
     }
 
-    List<Delivery> deliveries() {
+    List<AnchorDelivery> deliveries() {
         return deliveries;
     }
 
     /** Empty unless this server holds the ledger. */
     List<AnchorStatus> status() {
         return held
-                ? deliveries.stream().map(each -> each.status(shard, trouble)).toList()
+                ? deliveries.stream().map(each -> each.status(shard, failure)).toList()
                 : List.of();
     }
 
     /** The age of a block; 0 if the ledger does not have it. */
     long ageSeconds(long height) {
         try {
-            long time = height < Submission.blocks(replica)
+            long time = height < AnchorSubmission.blocks(replica)
                     ? replica.database().block(height).timestamp()
                     : Long.MAX_VALUE;
             return TimeUnit.MICROSECONDS.toSeconds(Math.max(0, now() - time));

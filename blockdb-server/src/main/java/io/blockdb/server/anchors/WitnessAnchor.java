@@ -2,14 +2,14 @@ package io.blockdb.server.anchors;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.blockdb.anchors.Acceptance;
+import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.NoteSigner;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.SignedNote;
-import io.blockdb.server.config.Witnessing;
-import io.blockdb.witness.AddCheckpoint;
-import io.blockdb.witness.Verdict;
+import io.blockdb.server.config.WitnessConfig;
+import io.blockdb.witness.AddCheckpointRequest;
+import io.blockdb.witness.AddCheckpointResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
@@ -21,20 +21,20 @@ final class WitnessAnchor implements Anchor {
     /** The witness's size is learned from its first answer. Another leader may change it once more. */
     private static final int ATTEMPTS = 3;
 
-    private final Witnessing.Remote witness;
+    private final WitnessConfig.Remote witness;
     private final Function<String, NoteSigner> submissionKeys;
-    private final Post post;
+    private final HttpPostClient post;
 
     /** @param submissionKeys gives the submission key of an origin */
-    WitnessAnchor(Witnessing.Remote witness, Function<String, NoteSigner> submissionKeys) {
+    WitnessAnchor(WitnessConfig.Remote witness, Function<String, NoteSigner> submissionKeys) {
         this.witness = witness;
         this.submissionKeys = submissionKeys;
-        this.post = new Post(URI.create(witness.prefix().toString().replaceFirst("/*$", "/add-checkpoint")));
+        this.post = new HttpPostClient(URI.create(witness.prefix().toString().replaceFirst("/*$", "/add-checkpoint")));
     }
 
     @Override
-    public Acceptance.Kind kind() {
-        return Acceptance.Kind.WITNESS;
+    public AnchorAcceptance.Kind kind() {
+        return AnchorAcceptance.Kind.WITNESS;
     }
 
     @Override
@@ -49,32 +49,32 @@ final class WitnessAnchor implements Anchor {
 
     /** A witness tells what it knows only in answer to a checkpoint. A new one follows anyway. */
     @Override
-    public void check(Submission submission) throws IOException {
+    public void check(AnchorSubmission submission) throws IOException {
         if (submission.accepted() == submission.checkpoint().treeSize()) {
             byte[] unused = send(submission);
         }
     }
 
     @Override
-    public byte[] send(Submission submission) throws IOException {
+    public byte[] send(AnchorSubmission submission) throws IOException {
         SignedNote own = submission.checkpoint().signedNote();
         NoteSigner signer = submissionKeys.apply(own.origin());
         SignedNote note = own.with(List.of(signer.sign(own)));
         long size = submission.accepted();
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            AddCheckpoint request =
-                    new AddCheckpoint(size, submission.proofFrom(size).path(), note);
-            Post.Answer answer = post.send(
+            AddCheckpointRequest request =
+                    new AddCheckpointRequest(size, submission.proofFrom(size).path(), note);
+            HttpPostClient.Answer answer = post.send(
                     Map.of("Content-Type", "text/plain; charset=utf-8"),
                     request.toString().getBytes(UTF_8));
             String body = new String(answer.body(), UTF_8);
             switch (answer.status()) {
-                case Verdict.COSIGNED -> {
+                case AddCheckpointResponse.COSIGNED -> {
                     return cosignature(own, body).toString().getBytes(UTF_8);
                 }
-                case Verdict.OTHER_SIZE -> size = otherSize(size, body);
-                case Verdict.INCONSISTENT -> throw anotherHistory(size, answer.status());
-                case Verdict.UNTRUSTED, Verdict.UNKNOWN_LOG ->
+                case AddCheckpointResponse.OTHER_SIZE -> size = otherSize(size, body);
+                case AddCheckpointResponse.INCONSISTENT -> throw anotherHistory(size, answer.status());
+                case AddCheckpointResponse.UNTRUSTED, AddCheckpointResponse.UNKNOWN_LOG ->
                     throw new IOException(post + " has answered " + answer.status()
                             + ": check its address, and ask its operator to register " + signer.key());
                 default -> throw new IOException(post + " has answered " + answer.status() + ", expected 200");
@@ -90,7 +90,7 @@ final class WitnessAnchor implements Anchor {
         }
         long size = Long.parseLong(body.strip());
         if (size == sent) {
-            throw anotherHistory(size, Verdict.OTHER_SIZE);
+            throw anotherHistory(size, AddCheckpointResponse.OTHER_SIZE);
         }
         return size;
     }

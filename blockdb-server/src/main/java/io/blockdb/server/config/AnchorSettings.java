@@ -16,19 +16,19 @@ final class AnchorSettings {
     static final Setting<Duration> INTERVAL = new Setting<>(
             SECTION,
             "interval",
-            Kinds.time(Duration.ofMillis(100), Duration.ofDays(1), null),
+            SettingTypes.time(Duration.ofMillis(100), Duration.ofDays(1), null),
             "5m",
             "Shortest time between two checkpoints that go to the anchors. An idle database sends none.");
     static final Setting<String> BUCKET = new Setting<>(
             SECTION,
             "bucket",
-            Kinds.text("s3://BUCKET/PREFIX, or \"\"", url -> url.isEmpty() || isBucket(url)),
+            SettingTypes.text("s3://BUCKET/PREFIX, or \"\"", url -> url.isEmpty() || isBucket(url)),
             "",
             "A bucket with Object Lock, as s3://BUCKET/PREFIX. Credentials come from the usual variables and files of AWS.");
     static final Setting<Duration> BUCKET_LOCK = new Setting<>(
             SECTION,
             "bucket_lock",
-            Kinds.time(Duration.ofDays(1), Duration.ofDays(36_500), null),
+            SettingTypes.time(Duration.ofDays(1), Duration.ofDays(36_500), null),
             "365d",
             "How long nobody can delete a checkpoint from the bucket, not even its owner.");
     static final Setting<String> STAMP_URL =
@@ -36,7 +36,7 @@ final class AnchorSettings {
     static final Setting<Optional<Path>> STAMP_CA = new Setting<>(
             SECTION,
             "stamp_ca",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "PEM file with the root certificate of that authority. Each stamp is checked against it.");
     static final Setting<String> WEBHOOK =
@@ -44,7 +44,7 @@ final class AnchorSettings {
     static final Setting<String> WEBHOOK_TOKEN = new Setting<>(
                     SECTION,
                     "webhook_token",
-                    Kinds.text("printable ASCII without spaces", token -> token.matches("[!-~]*")),
+                    SettingTypes.text("printable ASCII without spaces", token -> token.matches("[!-~]*")),
                     "",
                     "Bearer token for the web hook.")
             .asSecret();
@@ -63,8 +63,8 @@ final class AnchorSettings {
         }
     }
 
-    private static Kind<String> webAddress() {
-        return Kinds.text(
+    private static SettingType<String> webAddress() {
+        return SettingTypes.text(
                 "an address that begins with https:// or http:// and has no password, or \"\"",
                 text -> text.isEmpty() || isWebAddress(text));
     }
@@ -81,7 +81,7 @@ final class AnchorSettings {
         }
     }
 
-    static ServerConfig.Anchors config(Values values) {
+    static ServerConfig.Anchors config(SettingValues values) {
         return new ServerConfig.Anchors(
                 values.get(INTERVAL),
                 orNull(values.get(BUCKET)),

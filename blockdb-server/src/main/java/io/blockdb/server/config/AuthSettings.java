@@ -12,50 +12,50 @@ final class AuthSettings {
     static final Setting<Boolean> ENABLED = new Setting<>(
             SECTION,
             "enabled",
-            Kinds.yesOrNo(),
+            SettingTypes.yesOrNo(),
             "false",
             "Whether callers must authenticate. Create the first admin on the machine itself, with",
             "'blockdb-cli auth'.");
     static final Setting<Boolean> REQUIRE_AUTH_FOR_READS = new Setting<>(
             SECTION,
             "require_auth_for_reads",
-            Kinds.yesOrNo(),
+            SettingTypes.yesOrNo(),
             "true",
             "Whether reads need authentication too. Ignored while authentication is off.");
     static final Setting<Duration> SESSION_DURATION_HOURS = new Setting<>(
             SECTION,
             "session_duration_hours",
-            Kinds.time(Duration.ofMinutes(1), Duration.ofDays(365), Duration.ofHours(1)),
+            SettingTypes.time(Duration.ofMinutes(1), Duration.ofDays(365), Duration.ofHours(1)),
             "24",
             "Hours that a login lasts.");
     static final Setting<Integer> PASSWORD_ROUNDS = new Setting<>(
             SECTION,
             "password_rounds",
-            Kinds.whole(100_000, 100_000_000),
+            SettingTypes.whole(100_000, 100_000_000),
             "600000",
             "PBKDF2-HMAC-SHA256 iterations for passwords set from now on. More make each guess more expensive.");
     static final Setting<Integer> LOCKOUT_FAILURES = new Setting<>(
             SECTION,
             "lockout_failures",
-            Kinds.whole(1, 1000),
+            SettingTypes.whole(1, 1000),
             "5",
             "Failed logins in a row after which a principal is locked out for a while.");
     static final Setting<Duration> LOCKOUT_TIME = new Setting<>(
             SECTION,
             "lockout_time",
-            Kinds.time(Duration.ofSeconds(1), Duration.ofDays(1), null),
+            SettingTypes.time(Duration.ofSeconds(1), Duration.ofDays(1), null),
             "30s",
             "Length of the first lockout. Each further failure doubles it.");
     static final Setting<Duration> LOCKOUT_TIME_MAX = new Setting<>(
             SECTION,
             "lockout_time_max",
-            Kinds.time(Duration.ofSeconds(1), Duration.ofDays(7), null),
+            SettingTypes.time(Duration.ofSeconds(1), Duration.ofDays(7), null),
             "15m",
             "Longest lockout.");
     static final Setting<Optional<Path>> AUDIT_FILE = new Setting<>(
             SECTION,
             "audit_file",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "File for the audit trail of refused requests, one line each. \"\" writes them to the log. The file is rotated",
             "as logging.file_size and logging.files_kept say.");
@@ -72,7 +72,7 @@ final class AuthSettings {
 
     private AuthSettings() {}
 
-    static ServerConfig.Auth config(Values values) {
+    static ServerConfig.Auth config(SettingValues values) {
         return new ServerConfig.Auth(
                 values.get(ENABLED),
                 values.get(REQUIRE_AUTH_FOR_READS),

@@ -17,7 +17,7 @@ final class BackupSettings {
     static final Setting<String> URL = new Setting<>(
                     SECTION,
                     "url",
-                    Kinds.text("s3://BUCKET/PREFIX or a directory", text -> true),
+                    SettingTypes.text("s3://BUCKET/PREFIX or a directory", text -> true),
                     "",
                     "Where new blocks are copied: \"s3://bucket/prefix\" or a directory. \"\" turns the backup off. Give",
                     "all members of a cluster the same. Credentials come from AWS_ACCESS_KEY_ID and",
@@ -27,13 +27,13 @@ final class BackupSettings {
     static final Setting<Duration> INTERVAL = new Setting<>(
             SECTION,
             "interval",
-            Kinds.time(Duration.ofMillis(10), Duration.ofMinutes(5), null),
+            SettingTypes.time(Duration.ofMillis(10), Duration.ofMinutes(5), null),
             "2s",
             "Time between two uploads while there are new blocks. Each writes at least two objects.");
     static final Setting<Duration> LOCK = new Setting<>(
             SECTION,
             "lock",
-            Kinds.time(Duration.ZERO, Duration.ofDays(36_500), null),
+            SettingTypes.time(Duration.ZERO, Duration.ofDays(36_500), null),
             "0s",
             "How long nobody can delete a new object (S3 Object Lock), such as \"365d\". Erasable values are never locked.");
 
@@ -42,7 +42,7 @@ final class BackupSettings {
     private BackupSettings() {}
 
     /** What is wrong with the URL, or null. */
-    static @Nullable String problem(Values values) {
+    static @Nullable String problem(SettingValues values) {
         String url = values.get(URL);
         if (url.isEmpty()) {
             return null;
@@ -64,7 +64,7 @@ final class BackupSettings {
     }
 
     /** @param variables those of the environment, which have the credentials */
-    static ServerConfig.Backup config(Values values, Map<String, String> variables) {
+    static ServerConfig.Backup config(SettingValues values, Map<String, String> variables) {
         String url = values.get(URL);
         Bucket bucket = url.isEmpty()
                 ? null

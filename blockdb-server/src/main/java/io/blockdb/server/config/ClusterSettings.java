@@ -20,7 +20,7 @@ final class ClusterSettings {
     static final Setting<String> NODE_ID = new Setting<>(
                     SECTION,
                     "node_id",
-                    Kinds.text("a name of letters, digits, '.', '_' and '-'", Peer::isName),
+                    SettingTypes.text("a name of letters, digits, '.', '_' and '-'", Peer::isName),
                     "node1",
                     "What this node is called; no other node of the cluster may have the name.")
             .flag("--cluster-id")
@@ -28,7 +28,7 @@ final class ClusterSettings {
     static final Setting<String> NAME = new Setting<>(
             SECTION,
             "name",
-            Kinds.text(
+            SettingTypes.text(
                     "printable ASCII without space and '+'",
                     name -> LEDGER_NAME.matcher(name).matches()),
             "blockdb",
@@ -36,7 +36,7 @@ final class ClusterSettings {
     static final Setting<List<Peer>> PEERS = new Setting<>(
                     SECTION,
                     "peers",
-                    Kinds.list(
+                    SettingTypes.list(
                             "a list of nodes such as [\"node2:10.0.0.2:8080\"], each id:host:port or id:host:port:raftport",
                             Peer::parse,
                             Peer::toString),
@@ -48,24 +48,25 @@ final class ClusterSettings {
     static final Setting<String> JOIN = new Setting<>(
                     SECTION,
                     "join",
-                    Kinds.text("a member's address such as \"10.0.0.1:8080\", or \"\"", ClusterSettings::isAddress),
+                    SettingTypes.text(
+                            "a member's address such as \"10.0.0.1:8080\", or \"\"", ClusterSettings::isAddress),
                     "",
                     "A member of a running cluster that this node is to join, as \"host:port\". \"\": none.")
             .flag("--join");
     static final Setting<Integer> RAFT_PORT = new Setting<>(
-                    SECTION, "raft_port", Kinds.port(), "0", "Port for the peers; 0: server.port + 1000.")
+                    SECTION, "raft_port", SettingTypes.port(), "0", "Port for the peers; 0: server.port + 1000.")
             .flag("--raft-port");
     static final Setting<Optional<Path>> SECRET_FILE = new Setting<>(
             SECTION,
             "secret_file",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "File with the secret that all nodes share, at least 32 characters. It protects the port for the peers.",
             "CLUSTER_SECRET can hold the secret itself.");
     static final Setting<String> SECRET = new Setting<>(
                     SECTION,
                     "secret",
-                    Kinds.text(
+                    SettingTypes.text(
                             "a secret of at least 32 characters", secret -> secret.isEmpty() || secret.length() >= 32),
                     "",
                     "The secret that all nodes share.")
@@ -74,76 +75,76 @@ final class ClusterSettings {
     static final Setting<Optional<Path>> CERTIFICATE = new Setting<>(
             SECTION,
             "certificate",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "In place of a secret: PEM file with this node's certificate for the port for the peers.");
     static final Setting<Optional<Path>> KEY = new Setting<>(
             SECTION,
             "key",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "PEM file with its private key. tls.key_password_file opens an encrypted one.");
     static final Setting<Optional<Path>> CA = new Setting<>(
             SECTION,
             "ca",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "PEM file with the authorities that issue the nodes' certificates. Whoever has one can join.");
     static final Setting<Duration> HEARTBEAT_INTERVAL = new Setting<>(
             SECTION,
             "heartbeat_interval",
-            Kinds.time(Duration.ofMillis(10), Duration.ofMinutes(1), Duration.ofMillis(1)),
+            SettingTypes.time(Duration.ofMillis(10), Duration.ofMinutes(1), Duration.ofMillis(1)),
             "150",
             "Milliseconds between two signs of life of the leader; at most half of election_timeout.");
     static final Setting<Duration> ELECTION_TIMEOUT = new Setting<>(
             SECTION,
             "election_timeout",
-            Kinds.time(Duration.ofMillis(50), Duration.ofMinutes(5), Duration.ofMillis(1)),
+            SettingTypes.time(Duration.ofMillis(50), Duration.ofMinutes(5), Duration.ofMillis(1)),
             "500",
             "Milliseconds without a sign of life after which a node starts an election.");
     static final Setting<Duration> MAX_CLOCK_SKEW = new Setting<>(
             SECTION,
             "max_clock_skew",
-            Kinds.time(Duration.ofMillis(10), Duration.ofHours(1), Duration.ofMillis(1)),
+            SettingTypes.time(Duration.ofMillis(10), Duration.ofHours(1), Duration.ofMillis(1)),
             "1000",
             "Milliseconds by which the clocks of two nodes may differ before that is reported.",
             "A node whose clock differs from most others by more does not lead.");
     static final Setting<Duration> WATCHDOG_TIMEOUT = new Setting<>(
             SECTION,
             "watchdog_timeout",
-            Kinds.time(Duration.ZERO, Duration.ofHours(1), Duration.ofSeconds(1)),
+            SettingTypes.time(Duration.ZERO, Duration.ofHours(1), Duration.ofSeconds(1)),
             "20",
             "Seconds without progress after which a node that is behind opens new connections, and after as many again",
             "restarts Raft. 0: it does neither.");
     static final Setting<Integer> SHARDS = new Setting<>(
                     SECTION,
                     "shards",
-                    Kinds.whole(1, ShardLayout.SHARDS_MAX),
+                    SettingTypes.whole(1, ShardLayout.SHARDS_MAX),
                     "1",
                     "Over how many ledgers the keys are spread. The same on all nodes, and fixed when the cluster is created.")
             .flag("--shards");
     static final Setting<Integer> REPLICATION_FACTOR = new Setting<>(
             SECTION,
             "replication_factor",
-            Kinds.whole(3, 9),
+            SettingTypes.whole(3, 9),
             "3",
             "With shards: how many nodes hold each. All nodes hold shard 0. Fixed when the cluster is created.");
     static final Setting<Long> MOVE_BYTES_PER_SECOND = new Setting<>(
             SECTION,
             "move_bytes_per_second",
-            Kinds.size(0, 1L << 40, false),
+            SettingTypes.size(0, 1L << 40, false),
             "32MB",
             "With shards: how fast this node copies a shard that moves to it. \"0B\": without a limit.");
     static final Setting<Boolean> ENABLE_TRANSACTIONS = new Setting<>(
             SECTION,
             "enable_transactions",
-            Kinds.yesOrNo(),
+            SettingTypes.yesOrNo(),
             "true",
             "Whether transactions over several requests are served.");
     static final Setting<Duration> TRANSACTION_TIMEOUT = new Setting<>(
             SECTION,
             "transaction_timeout",
-            Kinds.time(Duration.ofSeconds(1), Duration.ofHours(24), Duration.ofSeconds(1)),
+            SettingTypes.time(Duration.ofSeconds(1), Duration.ofHours(24), Duration.ofSeconds(1)),
             "30",
             "Seconds after which one that nobody ended is undone.");
 
@@ -175,7 +176,7 @@ final class ClusterSettings {
         return text.isEmpty() || (matcher.matches() && Integer.parseInt(matcher.group(2)) <= 65_535);
     }
 
-    private static ServerConfig.@Nullable MemberFiles certificate(Values values) {
+    private static ServerConfig.@Nullable MemberFiles certificate(SettingValues values) {
         Path certificate = values.get(CERTIFICATE).orElse(null);
         Path key = values.get(KEY).orElse(null);
         Path ca = values.get(CA).orElse(null);
@@ -184,7 +185,7 @@ final class ClusterSettings {
                 : new ServerConfig.MemberFiles(certificate, key, ca);
     }
 
-    static ServerConfig.Cluster config(Values values) {
+    static ServerConfig.Cluster config(SettingValues values) {
         String own = values.get(NODE_ID);
         String join = values.get(JOIN);
         // An own entry is accepted, so that all nodes can be given the same list.

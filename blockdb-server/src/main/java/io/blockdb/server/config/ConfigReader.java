@@ -30,7 +30,7 @@ public final class ConfigReader {
     private final @Nullable Path file;
 
     /**
-     * @param flags values as text, by the full name of the setting ({@link Flag#setting})
+     * @param flags values as text, by the full name of the setting ({@link SettingFlag#setting})
      * @param environment the variables of the environment
      * @param file the file that {@code --config} names; null: the one that {@code BLOCKDB_CONFIG} names, else
      *     {@code blockdb.toml} in the working directory if it exists
@@ -48,29 +48,29 @@ public final class ConfigReader {
      * @throws IOException if the file cannot be read
      */
     public LoadedConfig read() throws ConfigException, IOException {
-        Values values = new Values();
-        Complaints complaints = new Complaints();
+        SettingValues values = new SettingValues();
+        ConfigErrors errors = new ConfigErrors();
         List<String> notes = new ArrayList<>();
         for (Setting<?> setting : Settings.ALL) {
             String text = flags.get(setting.path());
             if (text != null) {
-                values.put(setting, text, Origin.given(setting.flagName()), complaints);
+                values.put(setting, text, SettingOrigin.given(setting.flagName()), errors);
             }
-            fromEnvironment(setting, values, complaints, notes);
+            fromEnvironment(setting, values, errors, notes);
         }
         noteUnknownVariables(notes);
-        Path found = file(complaints);
+        Path found = file(errors);
         if (found != null) {
-            SettingsFile.read(found, values, complaints);
+            SettingsFile.read(found, values, errors);
             if (file == null && environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
-                refuseWhatReachesOut(values, complaints);
+                refuseOutboundSettings(values, errors);
             }
         }
-        if (complaints.isEmpty()) {
-            Constraints.check(values, complaints);
+        if (errors.isEmpty()) {
+            ConfigConstraints.check(values, errors);
         }
-        if (!complaints.isEmpty()) {
-            throw new ConfigException(complaints.list());
+        if (!errors.isEmpty()) {
+            throw new ConfigException(errors.list());
         }
         return new LoadedConfig(values, environment, found, notes);
     }
@@ -85,7 +85,7 @@ public final class ConfigReader {
         return ConfigText.shipped();
     }
 
-    private void fromEnvironment(Setting<?> setting, Values values, Complaints complaints, List<String> notes) {
+    private void fromEnvironment(Setting<?> setting, SettingValues values, ConfigErrors errors, List<String> notes) {
         String taken = null;
         for (String variable : setting.environment()) {
             String text = environment.getOrDefault(variable, "");
@@ -96,7 +96,7 @@ public final class ConfigReader {
                 notes.add(variable + "=" + text + " is ignored: Kubernetes sets it for a service of that name");
             } else if (taken == null) {
                 taken = variable;
-                values.put(setting, text, Origin.environment(variable), complaints);
+                values.put(setting, text, SettingOrigin.environment(variable), errors);
             } else if (!text.equals(environment.get(taken))) {
                 notes.add(variable + " is ignored: " + taken + " overrides it");
             }
@@ -122,7 +122,7 @@ public final class ConfigReader {
         }
     }
 
-    private @Nullable Path file(Complaints complaints) {
+    private @Nullable Path file(ConfigErrors errors) {
         if (file != null) {
             return file;
         }
@@ -133,7 +133,7 @@ public final class ConfigReader {
         try {
             return UserPath.of(named);
         } catch (InvalidPathException e) {
-            complaints.at(FILE_VARIABLE, "cannot be '" + named + "': " + e.getReason());
+            errors.add(FILE_VARIABLE, "cannot be '" + named + "': " + e.getReason());
             return null;
         }
     }
@@ -142,7 +142,7 @@ public final class ConfigReader {
      * Refuses the settings that run a command, or send a token or data. A file that the user did not name may have come with
      * somebody else's data directory.
      */
-    private static void refuseWhatReachesOut(Values values, Complaints complaints) {
+    private static void refuseOutboundSettings(SettingValues values, ConfigErrors errors) {
         for (Setting<?> setting : List.of(
                 SignerSettings.SIGNER,
                 SignerSettings.PREVIOUS_SIGNER,
@@ -153,9 +153,10 @@ public final class ConfigReader {
                 AnchorSettings.WEBHOOK,
                 WitnessSettings.WITNESSES,
                 BackupSettings.URL)) {
-            Origin origin = values.origin(setting);
-            if (origin.source() == Origin.Source.FILE && !List.of("\"\"", "[]").contains(values.print(setting))) {
-                complaints.at(
+            SettingOrigin origin = values.origin(setting);
+            if (origin.source() == SettingOrigin.Source.FILE
+                    && !List.of("\"\"", "[]").contains(values.print(setting))) {
+                errors.add(
                         origin.where(),
                         setting.path() + " is not taken from a file that merely lies in the working directory. If you"
                                 + " trust this file, name it with --config");

@@ -74,10 +74,10 @@ final class ConfigText {
     }
 
     private static <T> String literal(Setting<T> setting, String text) {
-        return setting.kind().print().apply(Values.standard(setting, text));
+        return setting.kind().print().apply(SettingValues.standard(setting, text));
     }
 
-    static String effective(Values values) {
+    static String effective(SettingValues values) {
         List<String> lines = new ArrayList<>();
         for (String section : Settings.sections()) {
             lines.add((lines.isEmpty() ? "" : "\n") + "[" + section + "]");
@@ -85,11 +85,11 @@ final class ConfigText {
                 if (!setting.section().equals(section)) {
                     continue;
                 }
-                Origin origin = values.origin(setting);
+                SettingOrigin origin = values.origin(setting);
                 String text = values.print(setting);
                 if (text != null) {
                     lines.add("%-40s # %s".formatted(setting.name() + " = " + text, origin.where()));
-                } else if (!origin.equals(Origin.STANDARD)) {
+                } else if (!origin.equals(SettingOrigin.STANDARD)) {
                     lines.add("%-40s # %s".formatted("# " + setting.name() + " is set, but not shown", origin.where()));
                 }
             }

@@ -18,7 +18,7 @@ final class DatabaseSettings {
     static final Setting<Path> DATA_DIR = new Setting<>(
                     SECTION,
                     "data_dir",
-                    Kinds.file(),
+                    SettingTypes.file(),
                     "./blockdb_data",
                     "The data directory. It is created if it does not exist.")
             .flag("-d", "--data-dir")
@@ -26,7 +26,7 @@ final class DatabaseSettings {
     static final Setting<Long> MEMTABLE_SIZE_LIMIT = new Setting<>(
                     SECTION,
                     "memtable_size_limit",
-                    Kinds.size(4 * KB, 16 * GB, true),
+                    SettingTypes.size(4 * KB, 16 * GB, true),
                     "64MB",
                     "Memory for recent entries before they are flushed to disk, in bytes or as text such as \"64MB\".")
             .flag("--memtable-size")
@@ -34,13 +34,13 @@ final class DatabaseSettings {
     static final Setting<Integer> MEMTABLES_MAX = new Setting<>(
             SECTION,
             "memtables_max",
-            Kinds.whole(1, 64),
+            SettingTypes.whole(1, 64),
             "4",
             "Number of memtables that may wait to be flushed. When there are more, writers wait.");
     static final Setting<Duration> WAL_SYNC_INTERVAL = new Setting<>(
                     SECTION,
                     "wal_sync_interval",
-                    Kinds.time(Duration.ZERO, Duration.ofHours(1), Duration.ofMillis(1)),
+                    SettingTypes.time(Duration.ZERO, Duration.ofHours(1), Duration.ofMillis(1)),
                     "0",
                     "0 syncs every write to disk before it is acknowledged. Otherwise the time in milliseconds between syncs:",
                     "a power failure may lose the writes acknowledged in that time.")
@@ -49,7 +49,7 @@ final class DatabaseSettings {
     static final Setting<Integer> COMPACTION_THRESHOLD = new Setting<>(
                     SECTION,
                     "compaction_threshold",
-                    Kinds.whole(2, 100),
+                    SettingTypes.whole(2, 100),
                     "4",
                     "Number of SSTables in level 0 that starts a compaction. Many reads start one earlier.")
             .flag("--compaction-threshold")
@@ -57,7 +57,7 @@ final class DatabaseSettings {
     static final Setting<Integer> BLOCKCHAIN_BATCH_SIZE = new Setting<>(
                     SECTION,
                     "blockchain_batch_size",
-                    Kinds.whole(1, 100_000),
+                    SettingTypes.whole(1, 100_000),
                     "1000",
                     "Maximum number of entries in a block. A batch is never split, so it may exceed this.")
             .flag("--blockchain-batch-size")
@@ -65,43 +65,55 @@ final class DatabaseSettings {
     static final Setting<Long> SSTABLE_SIZE = new Setting<>(
             SECTION,
             "sstable_size",
-            Kinds.size(4 * KB, GB, false),
+            SettingTypes.size(4 * KB, GB, false),
             "64MB",
             "Approximate size of the SSTables that a compaction writes.");
     static final Setting<Integer> OPEN_SSTABLES_MAX = new Setting<>(
             SECTION,
             "open_sstables_max",
-            Kinds.whole(1, 100_000),
+            SettingTypes.whole(1, 100_000),
             "512",
             "Maximum number of SSTables kept open. Each takes a file descriptor.");
     static final Setting<Long> PAGE_CACHE_SIZE = new Setting<>(
-            SECTION, "page_cache_size", Kinds.size(0, TB, false), "64MB", "Heap memory for caching pages of SSTables.");
+            SECTION,
+            "page_cache_size",
+            SettingTypes.size(0, TB, false),
+            "64MB",
+            "Heap memory for caching pages of SSTables.");
     static final Setting<Long> SEGMENT_SIZE = new Setting<>(
-            SECTION, "segment_size", Kinds.size(4 * KB, 4 * GB, false), "128MB", "Size of a ledger file (segment).");
+            SECTION,
+            "segment_size",
+            SettingTypes.size(4 * KB, 4 * GB, false),
+            "128MB",
+            "Size of a ledger file (segment).");
     static final Setting<Integer> OPEN_SEGMENTS_MAX = new Setting<>(
-            SECTION, "open_segments_max", Kinds.whole(2, 100_000), "128", "Maximum number of ledger files kept open.");
+            SECTION,
+            "open_segments_max",
+            SettingTypes.whole(2, 100_000),
+            "128",
+            "Maximum number of ledger files kept open.");
     static final Setting<Long> INLINE_VALUE_LIMIT = new Setting<>(
             SECTION,
             "inline_value_limit",
-            Kinds.size(0, 64 * KB, false),
+            SettingTypes.size(0, 64 * KB, false),
             "512B",
             "Values up to this size are also stored in the index, where they are read faster. Larger ones are in the ledger only.");
     static final Setting<Long> DISK_RESERVE = new Setting<>(
             SECTION,
             "disk_reserve",
-            Kinds.size(0, TB, false),
+            SettingTypes.size(0, TB, false),
             "4MB",
             "Free disk space that writes never use, in addition to what flushing the memtables needs.");
     static final Setting<Long> DISK_WATERMARK = new Setting<>(
             SECTION,
             "disk_watermark",
-            Kinds.size(0, TB, false),
+            SettingTypes.size(0, TB, false),
             "128MB",
             "With less free disk space than this, writes are refused with status 507. They resume when there is space again.");
     static final Setting<Optional<Path>> SIGNING_KEY = new Setting<>(
                     SECTION,
                     "signing_key",
-                    Kinds.fileOrNone(),
+                    SettingTypes.fileOrNone(),
                     "",
                     "File of the private key that signs checkpoints (PKCS #8). \"\" uses a key that is generated for the ledger and",
                     "directory.")
@@ -109,7 +121,7 @@ final class DatabaseSettings {
     static final Setting<Optional<Path>> ANCHOR_PATH = new Setting<>(
                     SECTION,
                     "anchor_path",
-                    Kinds.fileOrNone(),
+                    SettingTypes.fileOrNone(),
                     "",
                     "A second file, preferably on another disk, that records the newest signed checkpoint. It prevents a data",
                     "directory restored from an old backup from signing a conflicting history. \"\" turns it off.")
@@ -117,33 +129,33 @@ final class DatabaseSettings {
     static final Setting<Duration> CHECKPOINT_INTERVAL = new Setting<>(
                     SECTION,
                     "checkpoint_interval",
-                    Kinds.time(Duration.ZERO, Duration.ofDays(365), Duration.ofSeconds(1)),
+                    SettingTypes.time(Duration.ZERO, Duration.ofDays(365), Duration.ofSeconds(1)),
                     "60",
                     "Seconds between signed checkpoints while there are writes. 0 signs only on request.")
             .variable("BLOCKDB_CHECKPOINT_INTERVAL");
     static final Setting<Boolean> CHECKPOINT_AT_CLOSE = new Setting<>(
             SECTION,
             "checkpoint_at_close",
-            Kinds.yesOrNo(),
+            SettingTypes.yesOrNo(),
             "true",
             "Whether the server signs a checkpoint when it stops.");
     static final Setting<Long> SCRUB_BYTES_PER_SECOND = new Setting<>(
             SECTION,
             "scrub_bytes_per_second",
-            Kinds.size(0, TB, false),
+            SettingTypes.size(0, TB, false),
             "0B",
             "Rate at which the database is continuously verified in the background. \"0B\" turns it off.");
     static final Setting<Boolean> BACKGROUND_ERASURE = new Setting<>(
             SECTION,
             "background_erasure",
-            Kinds.yesOrNo(),
+            SettingTypes.yesOrNo(),
             "true",
             "Whether the server erases values that are older than their table's --erase-after. Switch it off on all",
             "members after a restore, until the legal holds are placed again.");
     static final Setting<Optional<Path>> BACKUP_DIR = new Setting<>(
             SECTION,
             "backup_dir",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "Directory for backups requested over HTTP. \"\" refuses such requests.");
 
@@ -172,7 +184,7 @@ final class DatabaseSettings {
 
     private DatabaseSettings() {}
 
-    static ServerConfig.Database config(Values values) {
+    static ServerConfig.Database config(SettingValues values) {
         return new ServerConfig.Database(
                 values.get(DATA_DIR),
                 values.get(MEMTABLE_SIZE_LIMIT),

@@ -20,14 +20,14 @@ final class LimitSettings {
             "256KB",
             "Size of the request line and headers. In a path, a key can take three times its size.");
     static final Setting<Integer> KEY_SIZE =
-            new Setting<>(SECTION, "key_size", Kinds.whole(1, 64_000), "64000", "Size of a key in bytes.");
+            new Setting<>(SECTION, "key_size", SettingTypes.whole(1, 64_000), "64000", "Size of a key in bytes.");
     static final Setting<Long> VALUE_SIZE = size("value_size", 1, 4 * MB, "4MB", "Size of a value.");
-    static final Setting<Integer> BATCH_OPERATIONS =
-            new Setting<>(SECTION, "batch_operations", Kinds.whole(1, 10_000), "10000", "Operations in a batch.");
+    static final Setting<Integer> BATCH_OPERATIONS = new Setting<>(
+            SECTION, "batch_operations", SettingTypes.whole(1, 10_000), "10000", "Operations in a batch.");
     static final Setting<Long> BATCH_SIZE =
             size("batch_size", KB, 8 * MB, "8MB", "Total size of the keys and values in a batch.");
-    static final Setting<Integer> PAGE_ENTRIES =
-            new Setting<>(SECTION, "page_entries", Kinds.whole(1, 10_000), "1000", "Entries on a page of a listing.");
+    static final Setting<Integer> PAGE_ENTRIES = new Setting<>(
+            SECTION, "page_entries", SettingTypes.whole(1, 10_000), "1000", "Entries on a page of a listing.");
     static final Setting<Long> PAGE_SIZE = size(
             "page_size",
             KB,
@@ -37,13 +37,13 @@ final class LimitSettings {
     static final Setting<Integer> REQUESTS_IN_FLIGHT = new Setting<>(
             SECTION,
             "requests_in_flight",
-            Kinds.whole(1, 100_000),
+            SettingTypes.whole(1, 100_000),
             "2000",
             "Requests processed at the same time. Others are refused with status 503 and Retry-After.");
     static final Setting<Integer> REQUESTS_PER_ADDRESS = new Setting<>(
             SECTION,
             "requests_per_address",
-            Kinds.whole(1, 100_000),
+            SettingTypes.whole(1, 100_000),
             "1000",
             "Requests processed at the same time for one address (IPv6: one /64). Others are refused with status 429 and",
             "Retry-After.");
@@ -55,14 +55,14 @@ final class LimitSettings {
     static final Setting<Integer> WATCHERS = new Setting<>(
             SECTION,
             "watchers",
-            Kinds.whole(0, 1_000_000),
+            SettingTypes.whole(0, 1_000_000),
             "10000",
             "Live feeds open at the same time. They use at most nine tenths of server.max_connections, so that other",
             "requests are always served.");
     static final Setting<Integer> WATCHERS_PER_ADDRESS = new Setting<>(
             SECTION,
             "watchers_per_address",
-            Kinds.whole(1, 1_000_000),
+            SettingTypes.whole(1, 1_000_000),
             "5000",
             "Live feeds for one address (IPv6: one /64). Behind a proxy, all clients have the proxy's address.");
     static final Setting<Long> WATCH_BACKLOG = size(
@@ -96,14 +96,14 @@ final class LimitSettings {
     private LimitSettings() {}
 
     private static Setting<Long> size(String name, long min, long max, String standard, String purpose) {
-        return new Setting<>(SECTION, name, Kinds.size(min, max, false), standard, purpose);
+        return new Setting<>(SECTION, name, SettingTypes.size(min, max, false), standard, purpose);
     }
 
     private static Setting<Duration> time(String name, String standard, String purpose) {
-        return new Setting<>(SECTION, name, Kinds.time(SHORTEST, LONGEST, null), standard, purpose);
+        return new Setting<>(SECTION, name, SettingTypes.time(SHORTEST, LONGEST, null), standard, purpose);
     }
 
-    static ServerConfig.Limits config(Values values) {
+    static ServerConfig.Limits config(SettingValues values) {
         return new ServerConfig.Limits(
                 values.get(BODY_SIZE).intValue(),
                 values.get(HEADER_SIZE).intValue(),

@@ -14,10 +14,10 @@ public final class LoadedConfig {
     private final ServerConfig config;
     private final @Nullable Path file;
     private final List<String> notes;
-    private final Values values;
+    private final SettingValues values;
 
     /** Takes over the values, which must not change afterwards. */
-    LoadedConfig(Values values, Map<String, String> variables, @Nullable Path file, List<String> notes) {
+    LoadedConfig(SettingValues values, Map<String, String> variables, @Nullable Path file, List<String> notes) {
         this.config = Settings.config(values, variables);
         this.file = file;
         this.notes = List.copyOf(notes);

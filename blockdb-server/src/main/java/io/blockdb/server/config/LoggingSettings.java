@@ -12,7 +12,7 @@ final class LoggingSettings {
     static final Setting<LogLevels> LEVEL = new Setting<>(
                     SECTION,
                     "level",
-                    Kinds.text(
+                    SettingTypes.text(
                             "trace, debug, info, warn, error or off, also by logger as in \"info,io.blockdb.raft=trace\"",
                             LogLevels::parse,
                             LogLevels::toString),
@@ -21,25 +21,29 @@ final class LoggingSettings {
                     "SIGHUP reloads it. Jetty's own loggers would write tokens and passwords, so they never go below info.")
             .variable("BLOCKDB_LOG_LEVEL");
     static final Setting<Optional<Path>> FILE =
-            new Setting<>(SECTION, "file", Kinds.fileOrNone(), "", "Log file. \"\" logs to standard error.");
+            new Setting<>(SECTION, "file", SettingTypes.fileOrNone(), "", "Log file. \"\" logs to standard error.");
     static final Setting<LogFormat> FORMAT = new Setting<>(
             SECTION,
             "format",
-            Kinds.word(LogFormat.class),
+            SettingTypes.word(LogFormat.class),
             "plain",
             "\"plain\" writes lines of text, \"json\" writes one JSON object a line.");
     static final Setting<Long> FILE_SIZE = new Setting<>(
             SECTION,
             "file_size",
-            Kinds.size(64L << 10, 1L << 40, false),
+            SettingTypes.size(64L << 10, 1L << 40, false),
             "100MB",
             "Size at which the log file is rotated.");
     static final Setting<Integer> FILES_KEPT = new Setting<>(
-            SECTION, "files_kept", Kinds.whole(1, 20), "10", "Number of rotated files to keep. They are compressed.");
+            SECTION,
+            "files_kept",
+            SettingTypes.whole(1, 20),
+            "10",
+            "Number of rotated files to keep. They are compressed.");
     static final Setting<Duration> SLOW_REQUEST = new Setting<>(
             SECTION,
             "slow_request",
-            Kinds.time(Duration.ZERO, Duration.ofHours(1), null),
+            SettingTypes.time(Duration.ZERO, Duration.ofHours(1), null),
             "1s",
             "Requests that take longer than this are logged. \"0s\" turns it off.");
 
@@ -47,7 +51,7 @@ final class LoggingSettings {
 
     private LoggingSettings() {}
 
-    static ServerConfig.Logging config(Values values) {
+    static ServerConfig.Logging config(SettingValues values) {
         return new ServerConfig.Logging(
                 values.get(LEVEL),
                 values.get(FILE).orElse(null),

@@ -9,7 +9,7 @@ final class RedisSettings {
     static final Setting<Integer> PORT = new Setting<>(
                     SECTION,
                     "port",
-                    Kinds.port(),
+                    SettingTypes.port(),
                     "0",
                     "Port for clients of Redis, usually 6379, on the same host as server.port and with the same",
                     "certificates, principals and limits. 0 turns the protocol off.")
@@ -17,7 +17,7 @@ final class RedisSettings {
     static final Setting<Integer> MAX_CONNECTIONS = new Setting<>(
             SECTION,
             "max_connections",
-            Kinds.whole(1, 1_000_000),
+            SettingTypes.whole(1, 1_000_000),
             "5000",
             "Maximum number of open connections of such clients. Further ones wait until one closes.");
 
@@ -25,7 +25,7 @@ final class RedisSettings {
 
     private RedisSettings() {}
 
-    static ServerConfig.Redis config(Values values) {
+    static ServerConfig.Redis config(SettingValues values) {
         return new ServerConfig.Redis(values.get(PORT), values.get(MAX_CONNECTIONS));
     }
 }

@@ -35,7 +35,7 @@ public record ServerConfig(
         Tls tls,
         Limits limits,
         Anchors anchors,
-        Witnessing witnessing,
+        WitnessConfig witnessing,
         Cluster cluster,
         Auth auth,
         Logging logging,
@@ -369,19 +369,19 @@ public record ServerConfig(
      * @throws IllegalArgumentException if a setting does not exist or does not accept its value
      */
     public static ServerConfig of(Map<String, String> settings) {
-        Complaints complaints = new Complaints();
-        Values values = new Values();
+        ConfigErrors errors = new ConfigErrors();
+        SettingValues values = new SettingValues();
         for (Map.Entry<String, String> entry : settings.entrySet()) {
             Setting<?> setting = Settings.named(entry.getKey());
             if (setting == null) {
-                complaints.unknown("", entry.getKey());
+                errors.unknown("", entry.getKey());
             } else {
-                values.put(setting, entry.getValue(), Origin.given(entry.getKey()), complaints);
+                values.put(setting, entry.getValue(), SettingOrigin.given(entry.getKey()), errors);
             }
         }
-        Constraints.check(values, complaints);
-        if (!complaints.isEmpty()) {
-            throw new IllegalArgumentException(String.join("\n", complaints.list()));
+        ConfigConstraints.check(values, errors);
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(String.join("\n", errors.list()));
         }
         return Settings.config(values, Map.of());
     }

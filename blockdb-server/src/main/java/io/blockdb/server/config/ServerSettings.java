@@ -18,7 +18,7 @@ final class ServerSettings {
     static final Setting<String> HOST_NAME = new Setting<>(
                     SECTION,
                     "host",
-                    Kinds.text(
+                    SettingTypes.text(
                             "a host name or an address",
                             host -> HOST.matcher(host).matches()),
                     "127.0.0.1",
@@ -28,7 +28,7 @@ final class ServerSettings {
     static final Setting<Integer> PORT = new Setting<>(
                     SECTION,
                     "port",
-                    Kinds.port(),
+                    SettingTypes.port(),
                     "8080",
                     "Port to listen on. 0 chooses a free port, which is logged when the server has started.")
             .flag("-p", "--port")
@@ -36,7 +36,7 @@ final class ServerSettings {
     static final Setting<Boolean> REQUIRE_SECURITY = new Setting<>(
                     SECTION,
                     "require_security",
-                    Kinds.yesOrNo(),
+                    SettingTypes.yesOrNo(),
                     "false",
                     "Whether the server refuses to start if other machines can reach it without TLS and authentication.",
                     "If false, it only logs a warning.")
@@ -44,31 +44,35 @@ final class ServerSettings {
     static final Setting<Integer> MAX_CONNECTIONS = new Setting<>(
                     SECTION,
                     "max_connections",
-                    Kinds.whole(1, 1_000_000),
+                    SettingTypes.whole(1, 1_000_000),
                     "10000",
                     "Maximum number of open connections. Further ones wait until one closes. Each takes a file descriptor: if the",
                     "limit is low (ulimit -n), fewer are accepted, so that the database can open its files.")
             .flag("--max-connections");
     static final Setting<Integer> THREADS_MAX = new Setting<>(
-            SECTION, "threads_max", Kinds.whole(8, 10_000), "200", "Maximum number of threads that serve requests.");
+            SECTION,
+            "threads_max",
+            SettingTypes.whole(8, 10_000),
+            "200",
+            "Maximum number of threads that serve requests.");
     static final Setting<Duration> REQUEST_TIMEOUT = new Setting<>(
                     SECTION,
                     "request_timeout",
-                    Kinds.time(Duration.ofMillis(1), Duration.ofDays(1), Duration.ofSeconds(1)),
+                    SettingTypes.time(Duration.ofMillis(1), Duration.ofDays(1), Duration.ofSeconds(1)),
                     "30",
                     "Seconds that a response may take after the request has arrived.")
             .flag("--request-timeout");
     static final Setting<Boolean> ENABLE_CORS = new Setting<>(
                     SECTION,
                     "enable_cors",
-                    Kinds.yesOrNo(),
+                    SettingTypes.yesOrNo(),
                     "true",
                     "Whether web pages of other origins may call the server, using an API token.")
             .flag("--disable-cors");
     static final Setting<List<String>> CORS_ORIGINS = new Setting<>(
             SECTION,
             "cors_origins",
-            Kinds.list(
+            SettingTypes.list(
                     "a list of origins such as [\"https://app.example\"], or [\"*\"]",
                     origin -> ORIGIN.matcher(origin).matches() ? Optional.of(origin) : Optional.empty(),
                     origin -> origin),
@@ -79,7 +83,7 @@ final class ServerSettings {
     static final Setting<List<String>> ALLOWED_HOSTS = new Setting<>(
             SECTION,
             "allowed_hosts",
-            Kinds.list(
+            SettingTypes.list(
                     "a list of host names such as [\"db.example\"]",
                     name -> HOST.matcher(name).matches()
                             ? Optional.of(name.toLowerCase(Locale.ROOT))
@@ -93,60 +97,60 @@ final class ServerSettings {
     static final Setting<Boolean> ENABLE_COMPRESSION = new Setting<>(
                     SECTION,
                     "enable_compression",
-                    Kinds.yesOrNo(),
+                    SettingTypes.yesOrNo(),
                     "true",
                     "Whether responses are compressed for clients that accept it.")
             .flag("--disable-compression");
     static final Setting<Boolean> TABLE_ROUTES = new Setting<>(
             SECTION,
             "table_routes",
-            Kinds.yesOrNo(),
+            SettingTypes.yesOrNo(),
             "true",
             "Whether tables are also paths of their own, such as /customers/key/ada.");
-    static final Setting<Boolean> ENABLE_GRPC =
-            new Setting<>(SECTION, "enable_grpc", Kinds.yesOrNo(), "true", "Whether the port also answers gRPC.");
+    static final Setting<Boolean> ENABLE_GRPC = new Setting<>(
+            SECTION, "enable_grpc", SettingTypes.yesOrNo(), "true", "Whether the port also answers gRPC.");
     static final Setting<Duration> SHUTDOWN_TIMEOUT = new Setting<>(
             SECTION,
             "shutdown_timeout",
-            Kinds.time(Duration.ZERO, Duration.ofHours(1), null),
+            SettingTypes.time(Duration.ZERO, Duration.ofHours(1), null),
             "30s",
             "Time for requests in progress to finish after the server is asked to stop.");
 
     static final Setting<Optional<Path>> CERTIFICATE = new Setting<>(
             TLS,
             "certificate",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "PEM file of the server's certificate, followed by the intermediate certificates. \"\" turns TLS off.");
     static final Setting<Optional<Path>> KEY = new Setting<>(
             TLS,
             "key",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "PEM file of the certificate's private key (PKCS #8; RSA, RSASSA-PSS, EC, Ed25519 or Ed448).");
     static final Setting<Optional<Path>> KEY_PASSWORD_FILE = new Setting<>(
             TLS,
             "key_password_file",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "File that contains the password of an encrypted key. BLOCKDB_TLS_KEY_PASSWORD can hold the password itself.");
     static final Setting<String> KEY_PASSWORD = new Setting<>(
                     TLS,
                     "key_password",
-                    Kinds.text("a password", password -> true),
+                    SettingTypes.text("a password", password -> true),
                     "",
                     "Password of an encrypted key.")
             .asSecret();
     static final Setting<Optional<Path>> CLIENT_CA = new Setting<>(
             TLS,
             "client_ca",
-            Kinds.fileOrNone(),
+            SettingTypes.fileOrNone(),
             "",
             "PEM file of the certificate authorities that issue client certificates.");
     static final Setting<ClientAuth> CLIENT_AUTH = new Setting<>(
             TLS,
             "client_auth",
-            Kinds.word(ClientAuth.class),
+            SettingTypes.word(ClientAuth.class),
             "none",
             "Whether clients present a certificate of their own: \"none\", \"optional\" or \"required\".");
 
@@ -173,7 +177,7 @@ final class ServerSettings {
 
     private ServerSettings() {}
 
-    static ServerConfig.Server config(Values values) {
+    static ServerConfig.Server config(SettingValues values) {
         return new ServerConfig.Server(
                 values.get(HOST_NAME),
                 values.get(PORT),
@@ -190,7 +194,7 @@ final class ServerSettings {
                 values.get(SHUTDOWN_TIMEOUT));
     }
 
-    static ServerConfig.Tls tls(Values values) {
+    static ServerConfig.Tls tls(SettingValues values) {
         String password = values.get(KEY_PASSWORD);
         return new ServerConfig.Tls(
                 values.get(CERTIFICATE).orElse(null),

@@ -20,7 +20,7 @@ import java.util.Locale;
 record Setting<T>(
         String section,
         String name,
-        Kind<T> kind,
+        SettingType<T> kind,
         String standard,
         String shipped,
         List<String> flags,
@@ -28,7 +28,7 @@ record Setting<T>(
         boolean secret,
         List<String> purpose) {
 
-    Setting(String section, String name, Kind<T> kind, String standard, String... purpose) {
+    Setting(String section, String name, SettingType<T> kind, String standard, String... purpose) {
         this(section, name, kind, standard, standard, List.of(), List.of(), false, List.of(purpose));
     }
 

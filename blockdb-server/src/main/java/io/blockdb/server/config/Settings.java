@@ -46,7 +46,7 @@ final class Settings {
     }
 
     /** The settings in force, in the form that the rest of the server reads. */
-    static ServerConfig config(Values values, Map<String, String> variables) {
+    static ServerConfig config(SettingValues values, Map<String, String> variables) {
         return new ServerConfig(
                 DatabaseSettings.config(values),
                 BackupSettings.config(values, variables),

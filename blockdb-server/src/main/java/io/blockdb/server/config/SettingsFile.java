@@ -20,10 +20,10 @@ final class SettingsFile {
     private static final int SYNTAX_ERRORS_SHOWN = 10;
 
     private final String name;
-    private final Values values;
-    private final Complaints complaints;
+    private final SettingValues values;
+    private final ConfigErrors complaints;
 
-    private SettingsFile(String name, Values values, Complaints complaints) {
+    private SettingsFile(String name, SettingValues values, ConfigErrors complaints) {
         this.name = name;
         this.values = values;
         this.complaints = complaints;
@@ -34,19 +34,19 @@ final class SettingsFile {
      *
      * @throws IOException if it cannot be read
      */
-    static void read(Path file, Values values, Complaints complaints) throws IOException {
+    static void read(Path file, SettingValues values, ConfigErrors complaints) throws IOException {
         if (Files.isDirectory(file)) {
             throw new IOException(file + " is a directory; expected a settings file");
         }
         if (Files.size(file) > SIZE_MAX) {
-            complaints.at(file.toString(), "larger than 1 MB: not a settings file");
+            complaints.add(file.toString(), "larger than 1 MB: not a settings file");
             return;
         }
         String text;
         try {
-            text = SavedText.decode(Files.readAllBytes(file));
+            text = ConfigTextDecoder.decode(Files.readAllBytes(file));
         } catch (CharacterCodingException e) {
-            complaints.at(file.toString(), String.valueOf(e.getMessage()));
+            complaints.add(file.toString(), String.valueOf(e.getMessage()));
             return;
         }
         new SettingsFile(file.toString(), values, complaints).read(text);
@@ -58,7 +58,7 @@ final class SettingsFile {
             // Nothing else is checked after a syntax error: the parser may have put later lines into the wrong table.
             List<TomlParseError> errors = toml.errors();
             for (TomlParseError error : errors.subList(0, Math.min(SYNTAX_ERRORS_SHOWN, errors.size()))) {
-                complaints.at(place(error.position()), String.valueOf(error.getMessage()));
+                complaints.add(place(error.position()), String.valueOf(error.getMessage()));
             }
             return;
         }
@@ -71,7 +71,7 @@ final class SettingsFile {
             } else if (value instanceof TomlTable) {
                 unknownTable(section, toml.inputPositionOf(List.of(section)));
             } else if (Settings.sections().contains(section)) {
-                complaints.at(
+                complaints.add(
                         place(toml.inputPositionOf(List.of(section))), section + " must be a table: [" + section + "]");
             } else {
                 outsideOfTables(section, toml.inputPositionOf(List.of(section)));
@@ -85,18 +85,18 @@ final class SettingsFile {
         if (setting == null || value == null) {
             complaints.unknown(where, section + "." + key);
         } else if (setting.secret()) {
-            complaints.at(
+            complaints.add(
                     where,
                     setting.path() + " is a secret and cannot be set in this file: set "
                             + setting.environment().get(0) + ", or name a file in " + setting.path() + "_file");
         } else {
-            values.putToml(setting, value, shown(value), Origin.file(where), complaints);
+            values.putToml(setting, value, shown(value), SettingOrigin.file(where), complaints);
         }
     }
 
     private void unknownTable(String section, @Nullable TomlPosition position) {
         String nearest = Spelling.nearest(section, Settings.sections());
-        complaints.at(
+        complaints.add(
                 place(position),
                 "unknown table [" + section + "]"
                         + (nearest == null ? "" : " (did you mean [" + nearest + "]?)")
@@ -112,7 +112,7 @@ final class SettingsFile {
         if (tables.isEmpty()) {
             complaints.unknown(place(position), key);
         } else {
-            complaints.at(
+            complaints.add(
                     place(position),
                     "'" + key + "' is outside of any table; it belongs under " + String.join(" or ", tables));
         }
@@ -125,7 +125,7 @@ final class SettingsFile {
         if (value instanceof TomlArray array) {
             return array.toJson().strip().replaceAll("\\s+", " ");
         }
-        return value instanceof String text ? Kinds.quoted(text) : value.toString();
+        return value instanceof String text ? SettingTypes.quoted(text) : value.toString();
     }
 
     private String place(@Nullable TomlPosition position) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 /** The settings of the table {@code [database]} for a signing key outside the process. */
 final class SignerSettings {
     private static final String SECTION = "database";
-    private static final Kind<String> ADDRESS =
-            Kinds.text(Signers.FORMS + ", or \"\"", address -> address.isEmpty() || Signers.isAddress(address));
+    private static final SettingType<String> ADDRESS =
+            SettingTypes.text(Signers.FORMS + ", or \"\"", address -> address.isEmpty() || Signers.isAddress(address));
 
     static final Setting<String> SIGNER = new Setting<>(
                     SECTION,
@@ -32,25 +32,25 @@ final class SignerSettings {
     static final Setting<Duration> SIGNER_TIMEOUT = new Setting<>(
                     SECTION,
                     "signer_timeout",
-                    Kinds.time(Duration.ofMillis(1), Duration.ofMinutes(1), Duration.ofSeconds(1)),
+                    SettingTypes.time(Duration.ofMillis(1), Duration.ofMinutes(1), Duration.ofSeconds(1)),
                     Long.toString(Signers.TIMEOUT.toSeconds()),
                     "Seconds that one call of a signer may take.")
             .variable("BLOCKDB_SIGNER_TIMEOUT");
     static final Setting<Optional<Path>> VAULT_TOKEN_FILE = new Setting<>(
                     SECTION,
                     "vault_token_file",
-                    Kinds.fileOrNone(),
+                    SettingTypes.fileOrNone(),
                     "",
                     "File with the token for Vault, which is read for each call. \"\" takes the token from VAULT_TOKEN.")
             .variable("BLOCKDB_VAULT_TOKEN_FILE");
     static final Setting<String> VAULT_TOKEN = new Setting<>(
-                    SECTION, "vault_token", Kinds.text("a token", token -> true), "", "The token for Vault.")
+                    SECTION, "vault_token", SettingTypes.text("a token", token -> true), "", "The token for Vault.")
             .variable("VAULT_TOKEN")
             .asSecret();
     static final Setting<Optional<Path>> VAULT_CA = new Setting<>(
                     SECTION,
                     "vault_ca",
-                    Kinds.fileOrNone(),
+                    SettingTypes.fileOrNone(),
                     "",
                     "PEM file of the authorities that issue Vault's certificate. \"\" trusts those that Java trusts.")
             .variable("BLOCKDB_VAULT_CA", "VAULT_CACERT");
@@ -61,7 +61,7 @@ final class SignerSettings {
     private SignerSettings() {}
 
     /** The signer that {@link #SIGNER} or {@link #PREVIOUS_SIGNER} names, or null. */
-    static @Nullable KeyHolder signer(Values values, Setting<String> setting) {
+    static @Nullable KeyHolder signer(SettingValues values, Setting<String> setting) {
         String address = values.get(setting);
         if (address.isEmpty()) {
             return null;

@@ -21,7 +21,7 @@ final class BlockEvents {
     private final LedgerBlock block;
     private final long shortHash;
     /** The events of the current entry, by form. */
-    private final EventForms forms = new EventForms();
+    private final EncodedEventCache forms = new EncodedEventCache();
 
     private int index = -1;
     private @Nullable EntryLeaf leaf;
@@ -55,14 +55,14 @@ final class BlockEvents {
     }
 
     /** The event of the selected entry. */
-    SharedEvent event(Rights.Extent extent, EventForm form) throws IOException {
-        boolean withValue = extent == Rights.Extent.WITH_VALUE;
+    SharedEvent event(FeedRights.EntryVisibility extent, EventFormat form) throws IOException {
+        boolean withValue = extent == FeedRights.EntryVisibility.WITH_VALUE;
         SharedEvent event = forms.find(form, withValue);
         return event != null ? event : forms.add(form, withValue, encode(form, withValue));
     }
 
     /** As {@link #event}, for callers that cannot throw checked exceptions. */
-    SharedEvent eventOrFail(Rights.Extent extent, EventForm form) {
+    SharedEvent eventOrFail(FeedRights.EntryVisibility extent, EventFormat form) {
         try {
             return event(extent, form);
         } catch (IOException e) {
@@ -70,7 +70,7 @@ final class BlockEvents {
         }
     }
 
-    private byte[] encode(EventForm form, boolean withValue) throws IOException {
+    private byte[] encode(EventFormat form, boolean withValue) throws IOException {
         EntryLeaf entry = leaf;
         if (entry == null) {
             throw new IllegalStateException("no entry is selected");

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends entries to watchers as they are published, each entry once, in the order of the ledger, starting at any entry.
  *
- * <p>A watcher first receives earlier entries from the ledger, as fast as it reads them ({@link CatchUp}). Once it is
- * up to date, the {@link Dispatcher} feeds it, which reads each new block once for all watchers. A watcher that reads
+ * <p>A watcher first receives earlier entries from the ledger, as fast as it reads them ({@link CatchUpFeeder}). Once it is
+ * up to date, the {@link FeedDispatcher} feeds it, which reads each new block once for all watchers. A watcher that reads
  * too slowly, or gets too much at once, falls behind and is fed from the ledger again. A watcher that reads nothing for
  * several seconds is cut, and can continue with the id of the last event it received. So no event is lost, writers
  * never wait for a watcher, and the memory for each watcher is limited. If the database is reopened, all watchers
@@ -47,7 +47,7 @@ public final class Feed implements AutoCloseable {
     private static final long CLOSING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final FeedLimits limits;
-    private final HeapRoom room;
+    private final FeedMemoryBudget room;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
     private final AtomicInteger places = new AtomicInteger();
     private final AtomicInteger live = new AtomicInteger();
@@ -72,16 +72,17 @@ public final class Feed implements AutoCloseable {
                 limits,
                 memory,
                 host -> shards == null
-                        ? new LedgerFeeder(new DatabaseSource(node), host)
-                        : new ShardFeeder(new ClusterSources(shards), limits, host));
+                        ? new LedgerFeeder(new NodeFeedSource(node), host)
+                        : new ShardFeeder(new ClusterShardSources(shards), limits, host));
     }
 
-    Feed(FeedLimits limits, MemoryBudget memory, Function<Feeder.Host, Feeder> feeding) {
+    Feed(FeedLimits limits, MemoryBudget memory, Function<Feeder.FeedContext, Feeder> feeding) {
         this.limits = limits;
-        this.room = new HeapRoom(limits.bytes(), memory.forRequest());
+        this.room = new FeedMemoryBudget(limits.bytes(), memory.forRequest());
         this.workers = pool("feed-behind-", limits.workers());
         this.senders = pool("feed-send-", limits.workers());
-        this.feeder = feeding.apply(new Feeder.Host(workers, senders, events, this::fallen, this::cut, this::tick));
+        this.feeder = feeding.apply(
+                new Feeder.FeedContext(workers, senders, events, this::onLagging, this::terminate, this::tick));
         long renewal = limits.renewal().toNanos();
         this.renewals = workers.scheduleWithFixedDelay(this::renew, renewal, renewal, TimeUnit.NANOSECONDS);
     }
@@ -110,7 +111,7 @@ public final class Feed implements AutoCloseable {
         }
 
         /** Must be called when the connection is lost. */
-        public void lost() {
+        public void onConnectionLost() {
             watcher.abort();
         }
     }
@@ -123,7 +124,7 @@ public final class Feed implements AutoCloseable {
      * @throws WatchRefusedException if the watcher is refused; the outlet was not created
      * @throws IOException if the ledger cannot be read; the outlet was not created
      */
-    public Watch watch(WatchRequest request, Supplier<Outlet> outlet) throws WatchRefusedException, IOException {
+    public Watch watch(WatchParameters request, Supplier<EventSink> outlet) throws WatchRefusedException, IOException {
         if (closed) {
             throw WatchRefusedException.notOpen();
         }
@@ -135,7 +136,7 @@ public final class Feed implements AutoCloseable {
         }
         Watcher watcher;
         try {
-            watcher = new Watcher(request, outlet.get(), room, limits.bytesPerWatcher(), new Ownership());
+            watcher = new Watcher(request, outlet.get(), room, limits.bytesPerWatcher(), new WatcherOwner());
         } catch (RuntimeException | Error e) {
             places.decrementAndGet();
             throw e;
@@ -150,14 +151,14 @@ public final class Feed implements AutoCloseable {
         return new Watch(watcher);
     }
 
-    private final class Ownership implements Watcher.Owner {
+    private final class WatcherOwner implements Watcher.Owner {
         @Override
         public void sent(Watcher watcher) {
             feeder.feed(watcher);
         }
 
         @Override
-        public void gone(Watcher watcher) {
+        public void onClosed(Watcher watcher) {
             if (watchers.remove(watcher)) {
                 places.decrementAndGet();
                 feeder.leave(watcher);
@@ -166,19 +167,19 @@ public final class Feed implements AutoCloseable {
     }
 
     /** Called when a watcher is no longer up to date. */
-    private void fallen(Watcher watcher, boolean overfull) {
+    private void onLagging(Watcher watcher, boolean overfull) {
         if (!overfull) {
             feeder.feed(watcher);
             return;
         }
         fellBehind.increment();
         watcher.send();
-        if (!watcher.tellWhenSent()) {
+        if (!watcher.notifyWhenSent()) {
             feeder.feed(watcher);
         }
     }
 
-    private void cut(Watcher watcher, ErrorCode code, String message) {
+    private void terminate(Watcher watcher, ErrorCode code, String message) {
         if (watcher.end(new StoreException(code, message))) {
             cut.increment();
         }
@@ -196,7 +197,7 @@ public final class Feed implements AutoCloseable {
             if (watcher.endingNanos(now) > ENDING_NANOS) {
                 watcher.abort();
             } else if (watcher.stalledNanos(now) > limits.stall().toNanos()) {
-                cut(
+                terminate(
                         watcher,
                         ErrorCode.BUSY,
                         "the client has read nothing for " + seconds(limits.stall())
@@ -206,7 +207,7 @@ public final class Feed implements AutoCloseable {
                 idle.add(watcher);
             }
         }
-        Dispatcher.haveSent(senders, idle);
+        FeedDispatcher.flushWatchers(senders, idle);
         live.set(upToDate);
     }
 
@@ -215,7 +216,7 @@ public final class Feed implements AutoCloseable {
         for (Watcher watcher : watchers) {
             try {
                 if (!watcher.rights().renew()) {
-                    cut(
+                    terminate(
                             watcher,
                             ErrorCode.UNAUTHORIZED,
                             "the credentials of this watch have expired or were revoked, or the right to watch was withdrawn");
@@ -232,10 +233,10 @@ public final class Feed implements AutoCloseable {
     }
 
     /** The current counts. The number of watchers that are behind may be slightly out of date. */
-    FeedCounts counts() {
+    FeedStats counts() {
         int now = watchers.size();
-        return new FeedCounts(
-                now, Math.max(0, now - live.get()), room.taken(), events.sum(), fellBehind.sum(), cut.sum());
+        return new FeedStats(
+                now, Math.max(0, now - live.get()), room.usedBytes(), events.sum(), fellBehind.sum(), cut.sum());
     }
 
     /** Adds the feed's metrics. */
@@ -258,7 +259,7 @@ public final class Feed implements AutoCloseable {
     }
 
     private void end(Watcher watcher) {
-        cut(
+        terminate(
                 watcher,
                 ErrorCode.UNAVAILABLE,
                 "the server is stopping: watch again with Last-Event-ID to continue from here");

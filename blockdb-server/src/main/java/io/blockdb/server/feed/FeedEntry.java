@@ -56,7 +56,7 @@ public record FeedEntry(
     }
 
     /** The position of a watcher that has received it. */
-    Position after() {
-        return new Position(sequence + 1, block);
+    FeedPosition after() {
+        return new FeedPosition(sequence + 1, block);
     }
 }

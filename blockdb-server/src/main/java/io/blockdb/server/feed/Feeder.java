@@ -19,16 +19,16 @@ interface Feeder {
      * @param events counts the events handed to watchers
      * @param tick the feeder runs it several times a second
      */
-    record Host(
+    record FeedContext(
             ScheduledThreadPoolExecutor workers,
             ScheduledThreadPoolExecutor senders,
             LongAdder events,
-            Dispatcher.Behind behind,
-            CatchUp.Cutter cutter,
+            FeedDispatcher.LagListener behind,
+            CatchUpFeeder.StreamTerminator cutter,
             Runnable tick) {}
 
     /** Finds out where a watch starts. The result puts its watcher there, and gives it the opening of the stream. */
-    Consumer<Watcher> open(WatchRequest request) throws WatchRefusedException, IOException;
+    Consumer<Watcher> open(WatchParameters request) throws WatchRefusedException, IOException;
 
     /** Continues to feed a watcher that is new or behind. */
     void feed(Watcher watcher);

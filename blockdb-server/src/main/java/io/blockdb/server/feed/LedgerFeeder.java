@@ -5,24 +5,24 @@ import io.blockdb.db.LedgerFeed;
 import java.io.IOException;
 import java.util.function.Consumer;
 
-/** Feeds the watchers of a server with one ledger, through {@link CatchUp} and the {@link Dispatcher}. */
+/** Feeds the watchers of a server with one ledger, through {@link CatchUpFeeder} and the {@link FeedDispatcher}. */
 final class LedgerFeeder implements Feeder {
     private final FeedSource source;
-    private final CatchUp catchUp;
-    private final Dispatcher dispatcher;
+    private final CatchUpFeeder catchUp;
+    private final FeedDispatcher dispatcher;
     private final Thread thread;
 
-    LedgerFeeder(FeedSource source, Host host) {
+    LedgerFeeder(FeedSource source, FeedContext host) {
         this.source = source;
-        this.dispatcher = new Dispatcher(source, host.senders(), host.events(), host.behind(), host.tick());
-        this.catchUp = new CatchUp(source, host.workers(), host.events(), dispatcher::join, host.cutter());
+        this.dispatcher = new FeedDispatcher(source, host.senders(), host.events(), host.behind(), host.tick());
+        this.catchUp = new CatchUpFeeder(source, host.workers(), host.events(), dispatcher::join, host.cutter());
         this.thread = new Thread(dispatcher, "feed");
         thread.setDaemon(true);
         thread.start();
     }
 
     @Override
-    public Consumer<Watcher> open(WatchRequest request) throws WatchRefusedException, IOException {
+    public Consumer<Watcher> open(WatchParameters request) throws WatchRefusedException, IOException {
         LedgerFeed feed = source.now();
         LedgerId ledger = feed == null ? null : feed.ledgerId();
         if (feed == null || ledger == null) {
@@ -30,13 +30,13 @@ final class LedgerFeeder implements Feeder {
         }
         EventId start = start(request, feed, ledger);
         return watcher -> {
-            watcher.toldUpTo(start.next(), start.block());
+            watcher.advanceTo(start.next(), start.block());
             watcher.setKnown(feed);
             watcher.open(start.toString());
         };
     }
 
-    private static EventId start(WatchRequest request, LedgerFeed feed, LedgerId ledger)
+    private static EventId start(WatchParameters request, LedgerFeed feed, LedgerId ledger)
             throws WatchRefusedException, IOException {
         String last = request.lastEventId();
         if (last != null) {
@@ -44,14 +44,14 @@ final class LedgerFeeder implements Feeder {
             if (id == null) {
                 throw WatchRefusedException.malformedId();
             }
-            Continuation.check(feed, id);
+            ResumeCheck.check(feed, id);
             return id;
         }
         long entries = feed.entries();
         if (request.from() > entries) {
             throw WatchRefusedException.noEntry(request.from(), entries);
         }
-        Position start = Position.before(feed, request.from() < 0 ? entries : request.from());
+        FeedPosition start = FeedPosition.before(feed, request.from() < 0 ? entries : request.from());
         return new EventId(ledger, start.next(), start.block());
     }
 
@@ -62,7 +62,7 @@ final class LedgerFeeder implements Feeder {
 
     @Override
     public void heartbeat(Watcher watcher) {
-        EventId place = dispatcher.place(watcher);
+        EventId place = dispatcher.positionOf(watcher);
         watcher.heartbeat(place == null ? null : place.toString());
     }
 

@@ -16,7 +16,7 @@ final class ShardEvent {
 
     final int shard;
     final FeedEntry entry;
-    private final EventForms forms = new EventForms();
+    private final EncodedEventCache forms = new EncodedEventCache();
 
     ShardEvent(int shard, FeedEntry entry) {
         this.shard = shard;
@@ -24,7 +24,7 @@ final class ShardEvent {
     }
 
     /** The event from its data on. */
-    SharedEvent data(LedgerId ledger, boolean withValue, EventForm form) {
+    SharedEvent data(LedgerId ledger, boolean withValue, EventFormat form) {
         SharedEvent data = forms.find(form, withValue);
         return data != null
                 ? data

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Feeds the watchers of a cluster with shards. One thread follows each watched shard, and passes its new entries to the
- * {@link Tails}. A watcher that is behind gets {@link MergedSlice}s until the tails take it over. Every read names its
+ * {@link ShardTailDispatcher}. A watcher that is behind gets {@link ShardCatchUpStep}s until the tails take it over. Every read names its
  * position and goes to any replica, so nothing here notices that a shard moves.
  */
 final class ShardFeeder implements Feeder {
@@ -44,12 +44,12 @@ final class ShardFeeder implements Feeder {
 
     private final ShardSources sources;
     /** A shard without a majority can be read, but no watch can start in it. */
-    private final FailFast starts;
+    private final ShardCircuitBreaker starts;
 
-    private final FailFast reads;
-    private final Host host;
-    private final Tails tails;
-    private final Map<Watcher, Progress> watchers = new ConcurrentHashMap<>();
+    private final ShardCircuitBreaker reads;
+    private final FeedContext host;
+    private final ShardTailDispatcher tails;
+    private final Map<Watcher, WatchProgress> watchers = new ConcurrentHashMap<>();
     private final Semaphore pages = new Semaphore(PAGES_AT_ONCE, true);
     private final ExecutorService perShard = Executors.newCachedThreadPool(Feed.daemons("feed-shard-"));
     /** They wait for other members. The workers of the feed must not, because they renew rights. */
@@ -57,45 +57,46 @@ final class ShardFeeder implements Feeder {
 
     private final ScheduledFuture<?> ticks;
 
-    ShardFeeder(ShardSources sources, FeedLimits limits, Host host) {
+    ShardFeeder(ShardSources sources, FeedLimits limits, FeedContext host) {
         this.sources = sources;
-        this.starts = new FailFast(sources);
-        this.reads = new FailFast(sources);
+        this.starts = new ShardCircuitBreaker(sources);
+        this.reads = new ShardCircuitBreaker(sources);
         this.host = host;
-        this.tails = new Tails(limits.bytes() / 2 / sources.count(), host);
+        this.tails = new ShardTailDispatcher(limits.bytes() / 2 / sources.count(), host);
         this.mergers = Feed.pool("feed-merge-", 2 * limits.workers());
         this.ticks =
                 host.workers().scheduleWithFixedDelay(host.tick(), TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     @Override
-    public Consumer<Watcher> open(WatchRequest request) throws WatchRefusedException, IOException {
-        boolean all = request.shard() == WatchRequest.ALL_SHARDS;
+    public Consumer<Watcher> open(WatchParameters request) throws WatchRefusedException, IOException {
+        boolean all = request.shard() == WatchParameters.ALL_SHARDS;
         List<Integer> shards = all ? IntStream.range(0, sources.count()).boxed().toList() : List.of(request.shard());
         List<LedgerId> ledgers = new ArrayList<>();
         for (int shard : shards) {
             ledgers.add(sources.ledger(shard));
         }
-        List<Long> wanted = Progress.wanted(request, ledgers);
-        Progress progress = start(IntStream.range(0, shards.size())
-                .mapToObj(i -> lane(shards.get(i), ledgers.get(i), wanted.get(i)))
+        List<Long> wanted = WatchProgress.wanted(request, ledgers);
+        WatchProgress progress = start(IntStream.range(0, shards.size())
+                .mapToObj(i -> cursor(shards.get(i), ledgers.get(i), wanted.get(i)))
                 .toList());
         progress.check(request, wanted);
         return watcher -> begin(watcher, progress);
     }
 
-    private Callable<Progress.Lane> lane(int shard, LedgerId ledger, long sequence) {
-        return () -> new Progress.Lane(shard, ledger, starts.call(shard, source -> source.start(sequence)));
+    private Callable<WatchProgress.WatchCursor> cursor(int shard, LedgerId ledger, long sequence) {
+        return () -> new WatchProgress.WatchCursor(shard, ledger, starts.call(shard, source -> source.start(sequence)));
     }
 
     /** Asks all shards at once. */
-    private Progress start(List<Callable<Progress.Lane>> questions) throws WatchRefusedException, IOException {
+    private WatchProgress start(List<Callable<WatchProgress.WatchCursor>> questions)
+            throws WatchRefusedException, IOException {
         try {
-            List<Progress.Lane> lanes = new ArrayList<>();
-            for (Future<Progress.Lane> answer : perShard.invokeAll(questions)) {
+            List<WatchProgress.WatchCursor> lanes = new ArrayList<>();
+            for (Future<WatchProgress.WatchCursor> answer : perShard.invokeAll(questions)) {
                 lanes.add(answer.get());
             }
-            return new Progress(lanes);
+            return new WatchProgress(lanes);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw WatchRefusedException.notOpen();
@@ -109,13 +110,13 @@ final class ShardFeeder implements Feeder {
         }
     }
 
-    private void begin(Watcher watcher, Progress progress) {
+    private void begin(Watcher watcher, WatchProgress progress) {
         watchers.put(watcher, progress);
         watcher.open(progress.id());
-        for (Progress.Lane lane : progress.lanes()) {
+        for (WatchProgress.WatchCursor cursor : progress.cursors()) {
             try {
-                if (tails.watch(lane)) {
-                    perShard.execute(() -> follow(lane.shard));
+                if (tails.watch(cursor)) {
+                    perShard.execute(() -> follow(cursor.shard));
                 }
             } catch (RejectedExecutionException stopping) {
                 watcher.abort();
@@ -126,21 +127,21 @@ final class ShardFeeder implements Feeder {
     /** Reads the new entries of a shard for as long as somebody watches it. */
     private void follow(int shard) {
         int failures = 0;
-        for (Position end; !perShard.isShutdown() && (end = tails.endOrDrop(shard)) != null; ) {
+        for (FeedPosition end; !perShard.isShutdown() && (end = tails.endOrDrop(shard)) != null; ) {
             try {
                 readOn(shard, end);
                 failures = 0;
             } catch (IOException | RuntimeException e) {
                 LOG.debug("The feed cannot follow shard {}, trying again", shard, e);
                 if (!(e instanceof NotServedException) && ++failures % FAILURES_MAX == 0) {
-                    cut(tails.liveIn(shard), e);
+                    terminate(tails.liveIn(shard), e);
                 }
                 LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
             }
         }
     }
 
-    private void readOn(int shard, Position end) throws IOException {
+    private void readOn(int shard, FeedPosition end) throws IOException {
         if (sources.call(shard, source -> source.await(end.next())) <= end.next()) {
             return;
         }
@@ -156,55 +157,55 @@ final class ShardFeeder implements Feeder {
 
     @Override
     public void feed(Watcher watcher) {
-        later(watcher, 0);
+        schedule(watcher, 0);
     }
 
-    private void later(Watcher watcher, long millis) {
+    private void schedule(Watcher watcher, long millis) {
         try {
-            ScheduledFuture<?> unused = mergers.schedule(() -> turn(watcher), millis, TimeUnit.MILLISECONDS);
+            ScheduledFuture<?> unused = mergers.schedule(() -> runCatchUpStep(watcher), millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException stopping) {
             watcher.abort();
         }
     }
 
-    private void turn(Watcher watcher) {
-        Progress progress = watchers.get(watcher);
+    private void runCatchUpStep(Watcher watcher) {
+        WatchProgress progress = watchers.get(watcher);
         if (progress == null) {
             return;
         }
         try {
-            CatchUp.Outcome outcome = catchUp(watcher, progress);
+            CatchUpFeeder.Outcome outcome = catchUp(watcher, progress);
             watcher.send();
-            if (outcome == CatchUp.Outcome.MORE) {
-                later(watcher, 0);
-            } else if (outcome == CatchUp.Outcome.FULL && !watcher.tellWhenSent()) {
-                later(watcher, CatchUp.RETRY_MILLIS);
+            if (outcome == CatchUpFeeder.Outcome.MORE) {
+                schedule(watcher, 0);
+            } else if (outcome == CatchUpFeeder.Outcome.FULL && !watcher.notifyWhenSent()) {
+                schedule(watcher, CatchUpFeeder.RETRY_MILLIS);
             }
         } catch (IOException | RuntimeException e) {
             LOG.debug("Reading for a watcher failed", e);
             watcher.send();
             if (e instanceof NotServedException || watcher.countFailure() < FAILURES_MAX) {
-                later(watcher, PAUSE_MILLIS);
+                schedule(watcher, PAUSE_MILLIS);
             } else {
-                cut(List.of(watcher), e);
+                terminate(List.of(watcher), e);
             }
         }
     }
 
-    private CatchUp.Outcome catchUp(Watcher watcher, Progress progress) throws IOException {
-        CatchUp.Outcome outcome = tails.join(watcher, progress);
-        if (outcome != CatchUp.Outcome.MORE) {
+    private CatchUpFeeder.Outcome catchUp(Watcher watcher, WatchProgress progress) throws IOException {
+        CatchUpFeeder.Outcome outcome = tails.join(watcher, progress);
+        if (outcome != CatchUpFeeder.Outcome.MORE) {
             return outcome;
         }
-        outcome = new MergedSlice(reads, tails, watcher, progress, host.events()).run();
+        outcome = new ShardCatchUpStep(reads, tails, watcher, progress, host.events()).run();
         watcher.countSuccess();
-        return outcome == CatchUp.Outcome.UP_TO_DATE ? tails.join(watcher, progress) : outcome;
+        return outcome == CatchUpFeeder.Outcome.UP_TO_DATE ? tails.join(watcher, progress) : outcome;
     }
 
-    private void cut(List<Watcher> starved, Exception cause) {
+    private void terminate(List<Watcher> starved, Exception cause) {
         LOG.error("{} watchers are cut, because a shard cannot be read", starved.size(), cause);
         for (Watcher watcher : starved) {
-            host.cutter().cut(watcher, ErrorCode.INTERNAL, "a shard cannot be read; see the server's log");
+            host.cutter().terminate(watcher, ErrorCode.INTERNAL, "a shard cannot be read; see the server's log");
         }
     }
 
@@ -215,7 +216,7 @@ final class ShardFeeder implements Feeder {
 
     @Override
     public void leave(Watcher watcher) {
-        Progress progress = watchers.remove(watcher);
+        WatchProgress progress = watchers.remove(watcher);
         if (progress != null) {
             tails.leave(watcher, progress);
         }

@@ -16,9 +16,9 @@ interface ShardSource {
      * @param position the position that was asked for, or the end of the ledger if that comes first
      * @param end the end of the ledger
      */
-    record Start(Position position, Position end) {}
+    record Start(FeedPosition position, FeedPosition end) {}
 
-    /** A {@link Selection}, and whether its values are wanted. */
+    /** A {@link WatchFilter}, and whether its values are wanted. */
     record Filter(@Nullable TableName table, byte @Nullable [] key, byte @Nullable [] prefix, boolean values) {}
 
     /**
@@ -29,14 +29,14 @@ interface ShardSource {
      * @param bytes the most that the entries may take
      * @param oversize whether the first entry may take more, if it is in the first block
      */
-    record Query(Position from, long known, @Nullable Filter filter, int bytes, boolean oversize) {}
+    record Query(FeedPosition from, long known, @Nullable Filter filter, int bytes, boolean oversize) {}
 
     /**
      * The selected entries up to a position.
      *
      * @param nextTime the block time of the next entry that may be selected, or {@link #NEVER} at the end of the ledger
      */
-    record Page(List<FeedEntry> entries, Position end, long nextTime) {
+    record Page(List<FeedEntry> entries, FeedPosition end, long nextTime) {
         static final long NEVER = Long.MAX_VALUE;
     }
 

@@ -29,8 +29,8 @@ final class SharedEvent {
     }
 
     /** Counts another queue that holds the event. Returns false if there is not enough memory. */
-    synchronized boolean hold(HeapRoom room) {
-        if (!room.take(cost())) {
+    synchronized boolean hold(FeedMemoryBudget room) {
+        if (!room.tryAcquire(cost())) {
             return false;
         }
         holders++;
@@ -41,15 +41,15 @@ final class SharedEvent {
      * Counts another queue that holds the event, even if there is not enough memory. Only for the few bytes that end a
      * stream or begin an event.
      */
-    synchronized void holdAnyway(HeapRoom room) {
-        room.force(cost());
+    synchronized void holdAnyway(FeedMemoryBudget room) {
+        room.forceAcquire(cost());
         holders++;
     }
 
     /** Must be called when a queue no longer holds the event. */
-    synchronized void release(HeapRoom room) {
+    synchronized void release(FeedMemoryBudget room) {
         holders--;
-        room.give(cost());
+        room.release(cost());
     }
 
     /** The memory that the next holder takes, or that the last one has released. */

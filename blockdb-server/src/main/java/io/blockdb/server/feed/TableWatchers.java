@@ -17,23 +17,23 @@ import java.util.function.Consumer;
  */
 final class TableWatchers {
     private final Set<Watcher> whole = new LinkedHashSet<>();
-    private final Map<KeyBytes, Set<Watcher>> byKey = new HashMap<>();
-    private final Map<KeyBytes, Set<Watcher>> byPrefix = new HashMap<>();
+    private final Map<WatchedKey, Set<Watcher>> byKey = new HashMap<>();
+    private final Map<WatchedKey, Set<Watcher>> byPrefix = new HashMap<>();
     /** The number of watched prefixes by length. */
     private final TreeMap<Integer, Integer> prefixLengths = new TreeMap<>();
     /** The keys of {@link #prefixLengths}. */
     private int[] lengths = {};
 
-    private final KeyBytes probe = new KeyBytes(new byte[0]);
+    private final WatchedKey probe = new WatchedKey(new byte[0]);
 
     void add(Watcher watcher) {
         byte[] key = watcher.selection().key();
         byte[] prefix = watcher.selection().prefix();
         if (key != null) {
-            byKey.computeIfAbsent(new KeyBytes(key), first -> new LinkedHashSet<>())
+            byKey.computeIfAbsent(new WatchedKey(key), first -> new LinkedHashSet<>())
                     .add(watcher);
         } else if (prefix != null) {
-            byPrefix.computeIfAbsent(new KeyBytes(prefix), first -> {
+            byPrefix.computeIfAbsent(new WatchedKey(prefix), first -> {
                         countLength(prefix.length, 1);
                         return new LinkedHashSet<>();
                     })
@@ -47,9 +47,9 @@ final class TableWatchers {
         byte[] key = watcher.selection().key();
         byte[] prefix = watcher.selection().prefix();
         if (key != null) {
-            remove(byKey, new KeyBytes(key), watcher);
+            remove(byKey, new WatchedKey(key), watcher);
         } else if (prefix != null) {
-            if (remove(byPrefix, new KeyBytes(prefix), watcher)) {
+            if (remove(byPrefix, new WatchedKey(prefix), watcher)) {
                 countLength(prefix.length, -1);
             }
         } else {
@@ -58,7 +58,7 @@ final class TableWatchers {
     }
 
     /** Returns whether this was the last watcher of these bytes. */
-    private static boolean remove(Map<KeyBytes, Set<Watcher>> map, KeyBytes bytes, Watcher watcher) {
+    private static boolean remove(Map<WatchedKey, Set<Watcher>> map, WatchedKey bytes, Watcher watcher) {
         Set<Watcher> watchers = map.get(bytes);
         if (watchers == null || !watchers.remove(watcher) || !watchers.isEmpty()) {
             return false;
@@ -89,14 +89,14 @@ final class TableWatchers {
                 watchers.forEach(found);
             }
         }
-        int hash = KeyBytes.SEED;
+        int hash = WatchedKey.SEED;
         int hashed = 0;
         for (int prefixLength : lengths) {
             if (prefixLength > length) {
                 break;
             }
             for (; hashed < prefixLength; hashed++) {
-                hash = KeyBytes.hash(hash, array[from + hashed]);
+                hash = WatchedKey.hash(hash, array[from + hashed]);
             }
             Set<Watcher> watchers = byPrefix.get(probe.set(array, from, prefixLength, hash));
             if (watchers != null) {

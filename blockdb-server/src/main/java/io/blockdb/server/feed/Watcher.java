@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: only the current feeder may call {@link #offer} and use the feeder's fields. Any thread may call the
  * rest.
  */
-final class Watcher implements Outlet.Written {
+final class Watcher implements EventSink.WriteCallback {
     /** Maximum bytes of one write. Short events are combined up to this size, and long ones are split. */
     private static final int WRITE_BYTES = 32 << 10;
 
@@ -28,12 +28,12 @@ final class Watcher implements Outlet.Written {
         void sent(Watcher watcher);
 
         /** The watcher is gone, or has received its last event. May be called more than once. */
-        void gone(Watcher watcher);
+        void onClosed(Watcher watcher);
     }
 
-    private final WatchRequest request;
-    private final Outlet outlet;
-    private final HeapRoom room;
+    private final WatchParameters request;
+    private final EventSink sink;
+    private final FeedMemoryBudget room;
     private final int bytesMax;
     private final Owner owner;
 
@@ -95,19 +95,19 @@ final class Watcher implements Outlet.Written {
     @GuardedBy("this")
     private boolean over;
 
-    Watcher(WatchRequest request, Outlet outlet, HeapRoom room, int bytesMax, Owner owner) {
+    Watcher(WatchParameters request, EventSink sink, FeedMemoryBudget room, int bytesMax, Owner owner) {
         this.request = request;
-        this.outlet = outlet;
+        this.sink = sink;
         this.room = room;
         this.bytesMax = bytesMax;
         this.owner = owner;
     }
 
-    Selection selection() {
+    WatchFilter selection() {
         return request.selection();
     }
 
-    EventForm form() {
+    EventFormat form() {
         return request.form();
     }
 
@@ -122,7 +122,7 @@ final class Watcher implements Outlet.Written {
     }
 
     /** Sets the position: everything before this sequence number has been considered. */
-    void toldUpTo(long sequence, long shortHash) {
+    void advanceTo(long sequence, long shortHash) {
         next = sequence;
         block = shortHash;
     }
@@ -164,7 +164,7 @@ final class Watcher implements Outlet.Written {
         failures = 0;
     }
 
-    Rights rights() {
+    FeedRights rights() {
         return request.rights();
     }
 
@@ -209,7 +209,7 @@ final class Watcher implements Outlet.Written {
      *
      * @return false if everything is sent already; there is no notification then
      */
-    synchronized boolean tellWhenSent() {
+    synchronized boolean notifyWhenSent() {
         if (waiting == 0 && !over) {
             return false;
         }
@@ -240,10 +240,10 @@ final class Watcher implements Outlet.Written {
                 movedNanos = System.nanoTime();
                 sender = Thread.currentThread();
             }
-            outlet.write(part, this);
+            sink.write(part, this);
         }
-        outlet.end(cause);
-        owner.gone(this);
+        sink.end(cause);
+        owner.onClosed(this);
     }
 
     @GuardedBy("this")
@@ -265,7 +265,7 @@ final class Watcher implements Outlet.Written {
             return part;
         }
         int together = lengthTogether();
-        if (together > left && room.take(together)) {
+        if (together > left && room.tryAcquire(together)) {
             joined = together;
             return join(together);
         }
@@ -302,13 +302,13 @@ final class Watcher implements Outlet.Written {
 
     /** Called by the outlet when a write has ended. */
     @Override
-    public void over(@Nullable Throwable failure) {
+    public void onWriteComplete(@Nullable Throwable failure) {
         boolean tell;
         boolean again;
         synchronized (this) {
             waiting -= writing;
             writing = 0;
-            room.give(joined);
+            room.release(joined);
             joined = 0;
             SharedEvent written = held;
             held = null;
@@ -324,8 +324,8 @@ final class Watcher implements Outlet.Written {
             again = sender != Thread.currentThread();
         }
         if (failure != null) {
-            outlet.abort();
-            owner.gone(this);
+            sink.abort();
+            owner.onClosed(this);
             return;
         }
         if (tell) {
@@ -374,8 +374,8 @@ final class Watcher implements Outlet.Written {
             }
             release();
         }
-        outlet.abort();
-        owner.gone(this);
+        sink.abort();
+        owner.onClosed(this);
     }
 
     synchronized boolean isEnding() {

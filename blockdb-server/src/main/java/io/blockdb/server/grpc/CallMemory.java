@@ -27,7 +27,7 @@ final class CallMemory {
     }
 
     /** @throws StoreException if the bytes are not available */
-    synchronized void take(long bytes) {
+    synchronized void acquire(long bytes) {
         long missing = counted(used + bytes) - counted(used);
         if (missing > 0) {
             account = account == null ? budget.forRequest() : account;
@@ -36,7 +36,7 @@ final class CallMemory {
         used += bytes;
     }
 
-    synchronized void give(long bytes) {
+    synchronized void release(long bytes) {
         if (account != null) {
             account.give(counted(used) - counted(used - bytes));
         }

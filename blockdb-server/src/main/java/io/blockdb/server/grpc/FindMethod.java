@@ -6,10 +6,10 @@ import io.blockdb.db.Query;
 import io.blockdb.server.net.RequestLimits;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Deadline;
-import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Matches;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
+import io.blockdb.service.SearchResultPage;
 import io.blockdb.v1.FindRequest;
 import io.blockdb.v1.FindResponse;
 import io.blockdb.v1.Gap;
@@ -33,19 +33,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout how long the search of one page may take
  */
-record FindMethod(Asked asked, Duration timeout, RequestLimits requests) {
+record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests) {
     /** The values that a page of a search may hold. */
     private static final int KEPT_BYTES = 1 << 20;
 
-    List<Method> methods() {
-        return List.of(Method.streaming(Method.named("Find"), Method.Access.READ, FindRequest.parser(), this::find));
+    List<GrpcMethod> methods() {
+        return List.of(GrpcMethod.streaming(
+                GrpcMethod.named("Find"), GrpcMethod.Access.READ, FindRequest.parser(), this::find));
     }
 
-    private CompletableFuture<Void> find(Call call, FindRequest request) throws IOException {
+    private CompletableFuture<Void> find(GrpcCall call, FindRequest request) throws IOException {
         Query query = query(request);
-        GuardedStore store = Asked.store(call, query.table());
+        GuardedStore store = GrpcArguments.store(call, query.table());
         Search search = new Search(this, call, query, request);
-        return store.read(Asked.at(call, store, request.getOptions(), false))
+        return store.read(GrpcArguments.at(call, store, request.getOptions(), false))
                 .thenCompose(moment -> call.repeat(() -> {
                     store.check(query.table(), false);
                     return search.next(moment);
@@ -53,7 +54,7 @@ record FindMethod(Asked asked, Duration timeout, RequestLimits requests) {
     }
 
     private static Query query(FindRequest request) {
-        Query query = Query.of(Asked.table(request.getTable()));
+        Query query = Query.of(GrpcArguments.table(request.getTable()));
         query = read("where", request.getWhere(), query::where);
         query = read("order", request.getOrder(), query::order);
         query = read("fields", request.getFields(), query::fields);
@@ -80,21 +81,21 @@ record FindMethod(Asked asked, Duration timeout, RequestLimits requests) {
     /** A search in progress. One page of the store may become several messages. One thread at a time uses it. */
     private static final class Search {
         private final FindMethod method;
-        private final Call call;
+        private final GrpcCall call;
         private final Query query;
-        private final Detail detail;
-        private final Queue<Matches.Hit> hits = new ArrayDeque<>();
+        private final EntryDetail detail;
+        private final Queue<SearchResultPage.Hit> hits = new ArrayDeque<>();
         private final Queue<Hits.Group> groups = new ArrayDeque<>();
         private byte @Nullable [] position;
         private String index = "";
         private long left;
 
-        Search(FindMethod method, Call call, Query query, FindRequest request) {
+        Search(FindMethod method, GrpcCall call, Query query, FindRequest request) {
             this.method = method;
             this.call = call;
             this.query = query;
-            this.detail = Asked.detail(request.getDetail());
-            this.left = Asked.limit(request.getLimit());
+            this.detail = GrpcArguments.detail(request.getDetail());
+            this.left = GrpcArguments.limit(request.getLimit());
         }
 
         /** Sends the next message, and completes with whether another one follows. */
@@ -107,13 +108,13 @@ record FindMethod(Asked asked, Duration timeout, RequestLimits requests) {
             while (!hits.isEmpty()) {
                 Hit hit = hit(hits.element());
                 bytes += hit.getSerializedSize();
-                if (bytes > Messages.PAGE_BYTES && answer.getHitsCount() > 0) {
+                if (bytes > GrpcMessages.PAGE_BYTES && answer.getHitsCount() > 0) {
                     break;
                 }
                 hits.remove();
                 answer.addHits(hit);
             }
-            while (!groups.isEmpty() && bytes < Messages.PAGE_BYTES) {
+            while (!groups.isEmpty() && bytes < GrpcMessages.PAGE_BYTES) {
                 Hits.Group next = groups.remove();
                 Group group = Group.newBuilder()
                         .setCount(next.count())
@@ -123,7 +124,7 @@ record FindMethod(Asked asked, Duration timeout, RequestLimits requests) {
                 answer.addGroups(group);
             }
             boolean waiting = !hits.isEmpty() || !groups.isEmpty();
-            call.memory().take(waiting ? kept() : 0);
+            call.memory().acquire(waiting ? kept() : 0);
             return call.send(answer.setIndex(index)
                             .setAt(moment.cut().toString())
                             .build())
@@ -146,10 +147,12 @@ record FindMethod(Asked asked, Duration timeout, RequestLimits requests) {
                     .after(position);
             Deadline deadline = new Deadline(method.timeout);
             Runnable endTurn = method.requests.awaitTurn();
-            Matches found;
+            SearchResultPage found;
             try {
                 found = moment.find(
-                        page, detail == Detail.KEY && !query.fields().isEmpty() ? Detail.VALUE : detail, () -> {
+                        page,
+                        detail == EntryDetail.KEY && !query.fields().isEmpty() ? EntryDetail.VALUE : detail,
+                        () -> {
                             deadline.run();
                             call.check();
                         });
@@ -173,16 +176,16 @@ record FindMethod(Asked asked, Duration timeout, RequestLimits requests) {
                             .setNearest(Objects.requireNonNullElse(gap.nearest(), ""))));
         }
 
-        private Hit hit(Matches.Hit hit) throws IOException {
-            Hit.Builder shown = Hit.newBuilder().setEntry(Messages.key(query.table(), hit.key(), hit.sequence()));
-            if (detail == Detail.KEY && query.fields().isEmpty()) {
+        private Hit hit(SearchResultPage.Hit hit) throws IOException {
+            Hit.Builder shown = Hit.newBuilder().setEntry(GrpcMessages.key(query.table(), hit.key(), hit.sequence()));
+            if (detail == EntryDetail.KEY && query.fields().isEmpty()) {
                 return shown.build();
             }
             Entry entry = hit.entry().run();
             if (!query.fields().isEmpty()) {
                 shown.putAllFields(texts(query.select(entry.revision().value())));
             }
-            return (detail == Detail.KEY ? shown : shown.setEntry(Messages.entry(entry))).build();
+            return (detail == EntryDetail.KEY ? shown : shown.setEntry(GrpcMessages.entry(entry))).build();
         }
 
         /** Each value as JSON text. */

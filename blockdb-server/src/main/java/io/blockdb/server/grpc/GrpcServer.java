@@ -1,13 +1,13 @@
 package io.blockdb.server.grpc;
 
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.net.Http2Face;
-import io.blockdb.server.net.Shown;
-import io.blockdb.server.net.Traffic;
+import io.blockdb.server.net.Http2Protocol;
+import io.blockdb.server.net.InputSanitizer;
+import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.Caller;
-import io.blockdb.server.security.Gate;
-import io.blockdb.server.security.RequestFacts;
+import io.blockdb.server.security.CallerAuthenticator;
+import io.blockdb.server.security.RequestMetadata;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.Task;
 import java.io.IOException;
@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-public final class GrpcServer implements Http2Face {
+public final class GrpcServer implements Http2Protocol {
     private static final long LOOK_MILLIS = 100;
 
     /** The most calls that count neither as requests nor as watchers: health checks, and refusals that are not sent yet. */
@@ -55,53 +55,59 @@ public final class GrpcServer implements Http2Face {
 
     final ServerConfig.Limits limits;
     final Duration requestTimeout;
-    final Traffic traffic;
+    final SharedPortResources traffic;
     final Executor threads;
     final Node node;
-    final Gate gate;
+    final CallerAuthenticator gate;
     final MemoryBudget memory;
     final boolean waitsForMembers;
 
-    private final Services services;
-    private final List<Lane> lanes;
+    private final GrpcServices services;
+    private final List<CallLoop> lanes;
     private final AtomicInteger others = new AtomicInteger();
     private final AtomicInteger connections = new AtomicInteger();
 
-    private final Set<Call> calls = ConcurrentHashMap.newKeySet();
+    private final Set<GrpcCall> calls = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean looking = new AtomicBoolean();
 
     /** By path. They are made for the first call, because loading their classes would delay the start. */
-    private volatile @Nullable Map<String, Method> methods;
+    private volatile @Nullable Map<String, GrpcMethod> methods;
 
     private volatile boolean stopping;
 
     /** A server that answers once the HTTP server hands it connections. */
     public GrpcServer(
-            ServerConfig config, Traffic traffic, Node node, Gate gate, MemoryBudget memory, Services services) {
+            ServerConfig config,
+            SharedPortResources traffic,
+            Node node,
+            CallerAuthenticator authenticator,
+            MemoryBudget memory,
+            GrpcServices services) {
         this.limits = config.limits();
         this.requestTimeout = config.server().requestTimeout();
         this.traffic = traffic;
         this.threads = traffic.threads();
         this.node = node;
-        this.gate = gate;
+        this.gate = authenticator;
         this.memory = memory;
         this.services = services;
-        this.waitsForMembers = gate.guard(new RequestFacts("", "", "", "", null), Caller.NOBODY, threads)
+        this.waitsForMembers = authenticator
+                .guard(new RequestMetadata("", "", "", "", null), Caller.NOBODY, threads)
                 .store()
                 .waitsForMembers();
         this.lanes = IntStream.range(0, Runtime.getRuntime().availableProcessors())
-                .mapToObj(i -> new Lane(threads))
+                .mapToObj(i -> new CallLoop(threads))
                 .toList();
     }
 
     @Override
     public BiFunction<Stream, HeadersFrame, Stream.Listener> connected(String source, Executor afterReading) {
         int number = Math.floorMod(connections.getAndIncrement(), lanes.size());
-        Line line = new Line(lanes.get(number), afterReading, source);
-        return (stream, frame) -> begin(line, stream, frame);
+        GrpcConnection connection = new GrpcConnection(lanes.get(number), afterReading, source);
+        return (stream, frame) -> begin(connection, stream, frame);
     }
 
-    private Stream.Listener begin(Line line, Stream stream, HeadersFrame frame) {
+    private Stream.Listener begin(GrpcConnection connection, Stream stream, HeadersFrame frame) {
         MetaData.Request request = (MetaData.Request) frame.getMetaData();
         HttpFields headers = request.getHttpFields();
         String type = headers.get(HttpHeader.CONTENT_TYPE);
@@ -123,30 +129,32 @@ public final class GrpcServer implements Http2Face {
             return Stream.Listener.AUTO_DISCARD;
         }
         String path = String.valueOf(request.getHttpURI().getPath());
-        RequestFacts facts = new RequestFacts(
+        RequestMetadata facts = new RequestMetadata(
                 traffic.log().id(headers.get("x-request-id")),
                 "POST",
                 path,
-                line.source,
+                connection.source,
                 headers.get(HttpHeader.AUTHORIZATION));
-        Method method = methods().get(path);
+        GrpcMethod method = methods().get(path);
         String encoding = headers.get("grpc-encoding");
-        Call call = new Call(this, line, (HTTP2Stream) stream, facts, method, "gzip".equals(encoding));
+        GrpcCall call = new GrpcCall(this, connection, (HTTP2Stream) stream, facts, method, "gzip".equals(encoding));
         calls.add(call);
-        lookLater();
+        scheduleTimeoutCheck();
         // Checking a password takes a while.
         Executor executor =
-                facts.authorization() == null || facts.authorization().startsWith("Bearer ") ? line::arrived : threads;
+                facts.authorization() == null || facts.authorization().startsWith("Bearer ")
+                        ? connection::arrived
+                        : threads;
         CompletableFuture<?> unused = Task.start(() -> {
-                    Method checked = check(call, method, encoding, headers.get("grpc-timeout"));
+                    GrpcMethod checked = check(call, method, encoding, headers.get("grpc-timeout"));
                     return Task.startIn(executor, () -> run(call, checked).thenRun(() -> {}));
                 })
                 .whenComplete((done, failure) -> call.finish(failure));
         return call;
     }
 
-    private Map<String, Method> methods() {
-        Map<String, Method> known = methods;
+    private Map<String, GrpcMethod> methods() {
+        Map<String, GrpcMethod> known = methods;
         if (known == null) {
             known = services.methods();
             methods = known;
@@ -155,21 +163,22 @@ public final class GrpcServer implements Http2Face {
     }
 
     /** Refuses a call that cannot be served, and counts it otherwise. */
-    private Method check(Call call, @Nullable Method method, @Nullable String encoding, @Nullable String timeout) {
+    private GrpcMethod check(
+            GrpcCall call, @Nullable GrpcMethod method, @Nullable String encoding, @Nullable String timeout) {
         if (method == null) {
-            throw Status.Failure.unimplemented(
-                    "there is no method " + Shown.text(call.facts().path()) + ": see blockdb.proto");
+            throw GrpcStatus.Failure.unimplemented(
+                    "there is no method " + InputSanitizer.text(call.facts().path()) + ": see blockdb.proto");
         }
         if (encoding != null && !encoding.equals("gzip") && !encoding.equals("identity")) {
-            throw Status.Failure.unimplemented(
-                    "the compression " + Shown.text(encoding) + " is not supported: use gzip");
+            throw GrpcStatus.Failure.unimplemented(
+                    "the compression " + InputSanitizer.text(encoding) + " is not supported: use gzip");
         }
         if (timeout != null) {
             call.limit(nanos(timeout));
         }
         // Health checks must get through especially when the server is overloaded.
-        if (method.access() != Method.Access.OPEN || method.descriptor().isServerStreaming()) {
-            call.takePlace();
+        if (method.access() != GrpcMethod.Access.OPEN || method.descriptor().isServerStreaming()) {
+            call.acquirePermit();
         }
 
         return method;
@@ -179,7 +188,7 @@ public final class GrpcServer implements Http2Face {
         Matcher parts = TIMEOUT.matcher(timeout);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
-                    "grpc-timeout must be a number and a unit, such as 500m; is " + Shown.text(timeout));
+                    "grpc-timeout must be a number and a unit, such as 500m; is " + InputSanitizer.text(timeout));
         }
         TimeUnit unit = switch (parts.group(2)) {
             case "H" -> TimeUnit.HOURS;
@@ -192,12 +201,12 @@ public final class GrpcServer implements Http2Face {
         return unit.toNanos(Long.parseLong(parts.group(1)));
     }
 
-    private CompletableFuture<?> run(Call call, Method method) throws IOException {
-        if (method.access() != Method.Access.OPEN) {
-            Caller caller = gate.admit(call.facts(), method.access() == Method.Access.READ);
+    private CompletableFuture<?> run(GrpcCall call, GrpcMethod method) throws IOException {
+        if (method.access() != GrpcMethod.Access.OPEN) {
+            Caller caller = gate.admit(call.facts(), method.access() == GrpcMethod.Access.READ);
             call.admit(gate.guard(call.facts(), caller, call.workers()));
             if (method.descriptor().isClientStreaming()) {
-                call.memory().take(Http2Face.WINDOW); // Jetty holds that much while the call does not read.
+                call.memory().acquire(Http2Protocol.WINDOW); // Jetty holds that much while the call does not read.
             }
         }
         return method.handler().handle(call);
@@ -209,19 +218,19 @@ public final class GrpcServer implements Http2Face {
         return others::decrementAndGet;
     }
 
-    void forget(Call call) {
+    void forget(GrpcCall call) {
         calls.remove(call);
     }
 
     /** Looks after the time limits of all calls together, and only while there are some. */
-    private void lookLater() {
+    private void scheduleTimeoutCheck() {
         if (!looking.get() && !looking.getAndSet(true)) {
             CompletableFuture.delayedExecutor(LOOK_MILLIS, TimeUnit.MILLISECONDS, lanes.get(0))
                     .execute(() -> {
                         looking.set(false);
-                        calls.forEach(call -> call.look(stopping));
+                        calls.forEach(call -> call.checkTimeouts(stopping));
                         if (!calls.isEmpty()) {
-                            lookLater();
+                            scheduleTimeoutCheck();
                         }
                     });
         }

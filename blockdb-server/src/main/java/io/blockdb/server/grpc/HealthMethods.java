@@ -21,17 +21,17 @@ record HealthMethods(Node node) {
 
     private static final long LOOK_SECONDS = 1;
 
-    List<Method> methods() {
+    List<GrpcMethod> methods() {
         ServiceDescriptor service = HealthProto.getDescriptor().getServices().get(0);
         return List.of(
-                Method.unary(
+                GrpcMethod.unary(
                         service.findMethodByName("Check"),
-                        Method.Access.OPEN,
+                        GrpcMethod.Access.OPEN,
                         HealthCheckRequest.parser(),
                         this::check),
-                Method.streaming(
+                GrpcMethod.streaming(
                         service.findMethodByName("Watch"),
-                        Method.Access.OPEN,
+                        GrpcMethod.Access.OPEN,
                         HealthCheckRequest.parser(),
                         this::watch));
     }
@@ -48,7 +48,7 @@ record HealthMethods(Node node) {
         return node.status().ready() && node.unready().isEmpty() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     }
 
-    private CompletableFuture<HealthCheckResponse> check(Call call, HealthCheckRequest request) {
+    private CompletableFuture<HealthCheckResponse> check(GrpcCall call, HealthCheckRequest request) {
         ServingStatus status = status(request.getService());
         if (status == ServingStatus.SERVICE_UNKNOWN) {
             throw new StoreException(ErrorCode.NOT_FOUND, "there is no service '" + request.getService() + "'");
@@ -57,7 +57,7 @@ record HealthMethods(Node node) {
                 HealthCheckResponse.newBuilder().setStatus(status).build());
     }
 
-    private CompletableFuture<Void> watch(Call call, HealthCheckRequest request) {
+    private CompletableFuture<Void> watch(GrpcCall call, HealthCheckRequest request) {
         call.becomeWatcher();
         AtomicReference<ServingStatus> last = new AtomicReference<>();
         return call.repeat(() -> {

@@ -5,10 +5,10 @@ import io.blockdb.db.Revision;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
-import io.blockdb.server.ledgers.Proofs;
+import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.ledgers.ProofService;
 import io.blockdb.server.ledgers.Prover;
 import io.blockdb.server.ledgers.StateRequest;
-import io.blockdb.server.ledgers.Target;
 import io.blockdb.server.net.RequestLimits;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Task;
@@ -28,40 +28,49 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Receipts, bundles, checkpoints and consistency proofs, as the texts that LEDGER.md defines. */
-record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
-    List<Method> methods() {
+record ProofMethods(GrpcArguments asked, ProofService proofs, RequestLimits requests) {
+    List<GrpcMethod> methods() {
         return List.of(
-                Method.unary(Method.named("GetReceipt"), Method.Access.READ, GetReceiptRequest.parser(), this::receipt),
-                Method.unary(Method.named("GetBundle"), Method.Access.READ, GetBundleRequest.parser(), this::bundle),
-                Method.unary(
-                        Method.named("GetStateProof"), Method.Access.READ, GetStateProofRequest.parser(), this::state),
-                Method.unary(
-                        Method.named("GetCheckpoints"),
-                        Method.Access.READ,
+                GrpcMethod.unary(
+                        GrpcMethod.named("GetReceipt"),
+                        GrpcMethod.Access.READ,
+                        GetReceiptRequest.parser(),
+                        this::receipt),
+                GrpcMethod.unary(
+                        GrpcMethod.named("GetBundle"), GrpcMethod.Access.READ, GetBundleRequest.parser(), this::bundle),
+                GrpcMethod.unary(
+                        GrpcMethod.named("GetStateProof"),
+                        GrpcMethod.Access.READ,
+                        GetStateProofRequest.parser(),
+                        this::state),
+                GrpcMethod.unary(
+                        GrpcMethod.named("GetCheckpoints"),
+                        GrpcMethod.Access.READ,
                         GetCheckpointsRequest.parser(),
                         this::checkpoints),
-                Method.unary(
-                        Method.named("GetConsistencyProof"),
-                        Method.Access.READ,
+                GrpcMethod.unary(
+                        GrpcMethod.named("GetConsistencyProof"),
+                        GrpcMethod.Access.READ,
                         GetConsistencyProofRequest.parser(),
                         this::consistency));
     }
 
-    private CompletableFuture<GetReceiptResponse> receipt(Call call, GetReceiptRequest request) throws IOException {
+    private CompletableFuture<GetReceiptResponse> receipt(GrpcCall call, GetReceiptRequest request) throws IOException {
         GuardedStore store = call.guard().store();
-        long sequence = request.hasSequence() ? Asked.number("sequence", request.getSequence(), 0, Long.MAX_VALUE) : -1;
+        long sequence =
+                request.hasSequence() ? GrpcArguments.number("sequence", request.getSequence(), 0, Long.MAX_VALUE) : -1;
         Wanted wanted = new Wanted(request.getWitnessed(), request.getStamped());
         String receipt;
         if (request.getKey().isEmpty() && request.hasSequence()) {
-            int shard = Asked.shard(store, request.getLedgerId());
-            receipt = inTurn(() -> proofs.endorsements()
+            int shard = GrpcArguments.shard(store, request.getLedgerId());
+            receipt = withPermit(() -> proofs.endorsements()
                     .of(proofs.receipt(current(call, shard), sequence, request.getCosigned()), wanted)
                     .toJson());
         } else {
-            TableName table = Asked.table(request.getTable());
+            TableName table = GrpcArguments.table(request.getTable());
             byte[] key = asked.key(request.getKey());
             boolean named = !request.getLedgerId().isEmpty();
-            int shard = named ? Asked.shard(store, request.getLedgerId()) : shardOf(store, table, key);
+            int shard = named ? GrpcArguments.shard(store, request.getLedgerId()) : shardOf(store, table, key);
             receipt = receipt(current(call, shard), table, key, sequence, request.getCosigned(), wanted);
         }
         return CompletableFuture.completedFuture(
@@ -69,10 +78,10 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
     }
 
     /** The receipt of an entry that was just read. */
-    String receipt(Call call, Revision entry) throws IOException {
+    String receipt(GrpcCall call, Revision entry) throws IOException {
         int shard = shardOf(call.guard().store(), entry.table(), entry.key());
         return receipt(
-                new Target(call.guard(), shard, false),
+                new LedgerTarget(call.guard(), shard, false),
                 entry.table(),
                 entry.key(),
                 entry.sequence(),
@@ -85,24 +94,25 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
     }
 
     /** A ledger that has every acknowledged write. */
-    private Target current(Call call, int shard) throws IOException {
-        Target target = new Target(call.guard(), shard, false);
+    private LedgerTarget current(GrpcCall call, int shard) throws IOException {
+        LedgerTarget target = new LedgerTarget(call.guard(), shard, false);
         proofs.awaitCurrent(target);
         return target;
     }
 
-    private String receipt(Target target, TableName table, byte[] key, long sequence, boolean cosigned, Wanted wanted)
+    private String receipt(
+            LedgerTarget target, TableName table, byte[] key, long sequence, boolean cosigned, Wanted wanted)
             throws IOException {
-        return inTurn(() -> {
+        return withPermit(() -> {
             Receipt receipt = proofs.receipt(target, table, key, sequence, cosigned);
             if (receipt == null) {
-                throw Messages.notFound(key);
+                throw GrpcMessages.notFound(key);
             }
             return proofs.endorsements().of(receipt, wanted).toJson();
         });
     }
 
-    private String inTurn(Task<String> proof) throws IOException {
+    private String withPermit(Task<String> proof) throws IOException {
         Runnable endTurn = requests.awaitTurn();
         try {
             return proof.run();
@@ -111,17 +121,18 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
         }
     }
 
-    private CompletableFuture<GetBundleResponse> bundle(Call call, GetBundleRequest request) throws IOException {
+    private CompletableFuture<GetBundleResponse> bundle(GrpcCall call, GetBundleRequest request) throws IOException {
         String id = request.getTransactionId();
         Wanted wanted = new Wanted(request.getWitnessed(), request.getStamped());
-        String json = inTurn(() -> proofs.endorsements()
+        String json = withPermit(() -> proofs.endorsements()
                 .of(proofs.bundle(call.guard(), id, request.getCosigned()), wanted)
                 .toJson());
         return CompletableFuture.completedFuture(
                 GetBundleResponse.newBuilder().setBundle(json).build());
     }
 
-    private CompletableFuture<GetStateProofResponse> state(Call call, GetStateProofRequest request) throws IOException {
+    private CompletableFuture<GetStateProofResponse> state(GrpcCall call, GetStateProofRequest request)
+            throws IOException {
         GuardedStore store = call.guard().store();
         StateQuestion question = question(request).atLeast(request.getAtLeast());
         question = request.hasAt() ? question.at(request.getAt()) : question;
@@ -130,7 +141,7 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
                 : question.from(request.getCursor().toByteArray());
         boolean named = !request.getLedgerId().isEmpty() || !question.isAboutOneKey();
         int home = question.isAboutOneKey() ? shardOf(store, question.table(), question.key()) : -1;
-        int shard = named ? Asked.shard(store, request.getLedgerId()) : home;
+        int shard = named ? GrpcArguments.shard(store, request.getLedgerId()) : home;
         if (home >= 0 && home != shard) {
             throw new IllegalArgumentException(
                     "the key belongs to ledger " + store.ledgers().get(home));
@@ -153,7 +164,7 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
     }
 
     private StateQuestion question(GetStateProofRequest request) {
-        TableName table = Asked.table(request.getTable());
+        TableName table = GrpcArguments.table(request.getTable());
         if (request.hasTo() && (request.hasKey() || request.hasHistory() || request.hasPrefix())) {
             throw new IllegalArgumentException("to cannot be combined with key, history or prefix");
         }
@@ -169,7 +180,7 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
         };
     }
 
-    private CompletableFuture<GetCheckpointsResponse> checkpoints(Call call, GetCheckpointsRequest request)
+    private CompletableFuture<GetCheckpointsResponse> checkpoints(GrpcCall call, GetCheckpointsRequest request)
             throws IOException {
         GetCheckpointsResponse.Builder answer = GetCheckpointsResponse.newBuilder();
         for (Prover.Signed signed : proofs.checkpoints(request.getCosigned())) {
@@ -182,11 +193,13 @@ record ProofMethods(Asked asked, Proofs proofs, RequestLimits requests) {
         return CompletableFuture.completedFuture(answer.build());
     }
 
-    private CompletableFuture<GetConsistencyProofResponse> consistency(Call call, GetConsistencyProofRequest request)
-            throws IOException {
-        long from = Asked.number("old_size", request.getOldSize(), 0, Long.MAX_VALUE);
-        long to = request.hasNewSize() ? Asked.number("new_size", request.getNewSize(), from, Long.MAX_VALUE) : -1;
-        Target target = current(call, Asked.shard(call.guard().store(), request.getLedgerId()));
+    private CompletableFuture<GetConsistencyProofResponse> consistency(
+            GrpcCall call, GetConsistencyProofRequest request) throws IOException {
+        long from = GrpcArguments.number("old_size", request.getOldSize(), 0, Long.MAX_VALUE);
+        long to = request.hasNewSize()
+                ? GrpcArguments.number("new_size", request.getNewSize(), from, Long.MAX_VALUE)
+                : -1;
+        LedgerTarget target = current(call, GrpcArguments.shard(call.guard().store(), request.getLedgerId()));
         return CompletableFuture.completedFuture(GetConsistencyProofResponse.newBuilder()
                 .setProof(proofs.growth(target, from, to).toJson())
                 .build());

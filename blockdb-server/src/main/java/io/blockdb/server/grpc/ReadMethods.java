@@ -4,8 +4,8 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Revision;
 import io.blockdb.server.security.GuardedStore;
-import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
 import io.blockdb.service.Task;
 import io.blockdb.v1.GetRequest;
@@ -19,31 +19,33 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Get, scan and history. A list reads its next message only after the client has taken the last one. */
-record ReadMethods(Asked asked, ProofMethods proofs) {
-    List<Method> methods() {
+record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
+    List<GrpcMethod> methods() {
         return List.of(
-                Method.unary(Method.named("Get"), Method.Access.READ, GetRequest.parser(), this::get)
+                GrpcMethod.unary(GrpcMethod.named("Get"), GrpcMethod.Access.READ, GetRequest.parser(), this::get)
                         .quickly(),
-                Method.streaming(Method.named("Scan"), Method.Access.READ, ScanRequest.parser(), this::scan),
-                Method.streaming(Method.named("History"), Method.Access.READ, HistoryRequest.parser(), this::history));
+                GrpcMethod.streaming(
+                        GrpcMethod.named("Scan"), GrpcMethod.Access.READ, ScanRequest.parser(), this::scan),
+                GrpcMethod.streaming(
+                        GrpcMethod.named("History"), GrpcMethod.Access.READ, HistoryRequest.parser(), this::history));
     }
 
-    private CompletableFuture<GetResponse> get(Call call, GetRequest request) throws IOException {
-        TableName table = Asked.table(request.getTable());
+    private CompletableFuture<GetResponse> get(GrpcCall call, GetRequest request) throws IOException {
+        TableName table = GrpcArguments.table(request.getTable());
         byte[] key = asked.key(request.getKey());
-        GuardedStore store = Asked.store(call, table);
-        CompletableFuture<Moment> moment =
-                store.read(Asked.at(call, store, request.getOptions(), true).only(table, key));
+        GuardedStore store = GrpcArguments.store(call, table);
+        CompletableFuture<Moment> moment = store.read(
+                GrpcArguments.at(call, store, request.getOptions(), true).only(table, key));
         return Task.after(moment, call.workers(), () -> {
-            Entry entry = moment.join().get(table, key, Detail.AUTHOR);
+            Entry entry = moment.join().get(table, key, EntryDetail.AUTHOR);
             if (entry == null) {
-                throw Messages.notFound(key);
+                throw GrpcMessages.notFound(key);
             }
             Revision revision = entry.revision();
             if (revision.value() == null) {
                 throw new ErasedException(revision.erasureSequence());
             }
-            GetResponse.Builder answer = GetResponse.newBuilder().setEntry(Messages.entry(entry));
+            GetResponse.Builder answer = GetResponse.newBuilder().setEntry(GrpcMessages.entry(entry));
             if (!request.getReceipt()) {
                 return CompletableFuture.completedFuture(answer.build());
             }
@@ -53,31 +55,32 @@ record ReadMethods(Asked asked, ProofMethods proofs) {
         });
     }
 
-    private CompletableFuture<Void> scan(Call call, ScanRequest request) throws IOException {
-        TableName table = Asked.table(request.getTable());
-        GuardedStore store = Asked.store(call, table);
-        Listing listing = new Listing(call, store, table, request);
-        return store.read(Asked.at(call, store, request.getOptions(), false))
+    private CompletableFuture<Void> scan(GrpcCall call, ScanRequest request) throws IOException {
+        TableName table = GrpcArguments.table(request.getTable());
+        GuardedStore store = GrpcArguments.store(call, table);
+        GrpcScanCursor listing = new GrpcScanCursor(call, store, table, request);
+        return store.read(GrpcArguments.at(call, store, request.getOptions(), false))
                 .thenCompose(moment -> call.repeat(() -> listing.next(moment)));
     }
 
-    private CompletableFuture<Void> history(Call call, HistoryRequest request) throws IOException {
-        TableName table = Asked.table(request.getTable());
+    private CompletableFuture<Void> history(GrpcCall call, HistoryRequest request) throws IOException {
+        TableName table = GrpcArguments.table(request.getTable());
         byte[] key = asked.key(request.getKey());
-        GuardedStore store = Asked.store(call, table);
-        long first = Asked.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE);
+        GuardedStore store = GrpcArguments.store(call, table);
+        long first = GrpcArguments.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE);
         AtomicLong next = new AtomicLong(first);
-        return store.read(Asked.at(call, store, request.getOptions(), true).only(table, key))
+        return store.read(GrpcArguments.at(call, store, request.getOptions(), true)
+                        .only(table, key))
                 .thenCompose(moment -> call.repeat(() -> {
                     store.check(table, false);
                     Moment.History page = moment.history(
-                            table, key, next.get(), asked.limits().pageEntries(), Messages.PAGE_BYTES);
+                            table, key, next.get(), asked.limits().pageEntries(), GrpcMessages.PAGE_BYTES);
                     if (page.revisions().isEmpty() && first == 0) {
-                        throw Messages.notFound(key);
+                        throw GrpcMessages.notFound(key);
                     }
                     next.set(page.next());
                     HistoryResponse.Builder answer = HistoryResponse.newBuilder();
-                    page.revisions().forEach(entry -> answer.addEntries(Messages.entry(entry)));
+                    page.revisions().forEach(entry -> answer.addEntries(GrpcMessages.entry(entry)));
                     return call.send(answer.build()).thenApply(sent -> page.next() >= 0);
                 }));
     }

@@ -26,19 +26,19 @@ final class ReflectionMethod {
 
     private ReflectionMethod() {}
 
-    static Method method() {
-        return Method.duplex(
+    static GrpcMethod method() {
+        return GrpcMethod.duplex(
                 ReflectionProto.getDescriptor()
                         .getServices()
                         .get(0)
                         .getMethods()
                         .get(0),
-                Method.Access.OPEN,
+                GrpcMethod.Access.OPEN,
                 call -> serve(call, REQUESTS_MAX));
     }
 
     /** Reads without waiting for the client, so that a stranger's requests never pile up. The answers stay counted. */
-    private static CompletableFuture<Void> serve(Call call, int left) {
+    private static CompletableFuture<Void> serve(GrpcCall call, int left) {
         return call.receive(ServerReflectionRequest.parser()).thenCompose(next -> {
             if (next.isEmpty()) {
                 return CompletableFuture.completedFuture(null);
@@ -70,7 +70,7 @@ final class ReflectionMethod {
             }
         }
         return answer.setErrorResponse(ErrorResponse.newBuilder()
-                        .setErrorCode(Status.Code.NOT_FOUND.number())
+                        .setErrorCode(GrpcStatus.Code.NOT_FOUND.number())
                         .setErrorMessage("there is no such file or symbol"))
                 .build();
     }

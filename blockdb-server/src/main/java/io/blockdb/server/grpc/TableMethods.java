@@ -11,7 +11,7 @@ import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Moment;
 import io.blockdb.service.TableDefinitions;
 import io.blockdb.service.Task;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import io.blockdb.v1.AlterTableRequest;
 import io.blockdb.v1.AlterTableResponse;
 import io.blockdb.v1.CreateTableRequest;
@@ -36,34 +36,44 @@ import org.jspecify.annotations.Nullable;
 final class TableMethods {
     private TableMethods() {}
 
-    static List<Method> methods() {
+    static List<GrpcMethod> methods() {
         return List.of(
-                Method.unary(
-                        Method.named("ListTables"), Method.Access.READ, ListTablesRequest.parser(), TableMethods::list),
-                Method.unary(
-                        Method.named("CreateTable"),
-                        Method.Access.WRITE,
+                GrpcMethod.unary(
+                        GrpcMethod.named("ListTables"),
+                        GrpcMethod.Access.READ,
+                        ListTablesRequest.parser(),
+                        TableMethods::list),
+                GrpcMethod.unary(
+                        GrpcMethod.named("CreateTable"),
+                        GrpcMethod.Access.WRITE,
                         CreateTableRequest.parser(),
                         TableMethods::create),
-                Method.unary(
-                        Method.named("AlterTable"),
-                        Method.Access.WRITE,
+                GrpcMethod.unary(
+                        GrpcMethod.named("AlterTable"),
+                        GrpcMethod.Access.WRITE,
                         AlterTableRequest.parser(),
                         TableMethods::alter),
-                Method.unary(
-                        Method.named("ListHolds"), Method.Access.READ, ListHoldsRequest.parser(), TableMethods::holds),
-                Method.unary(
-                        Method.named("PlaceHold"), Method.Access.WRITE, PlaceHoldRequest.parser(), TableMethods::place),
-                Method.unary(
-                        Method.named("ReleaseHold"),
-                        Method.Access.WRITE,
+                GrpcMethod.unary(
+                        GrpcMethod.named("ListHolds"),
+                        GrpcMethod.Access.READ,
+                        ListHoldsRequest.parser(),
+                        TableMethods::holds),
+                GrpcMethod.unary(
+                        GrpcMethod.named("PlaceHold"),
+                        GrpcMethod.Access.WRITE,
+                        PlaceHoldRequest.parser(),
+                        TableMethods::place),
+                GrpcMethod.unary(
+                        GrpcMethod.named("ReleaseHold"),
+                        GrpcMethod.Access.WRITE,
                         ReleaseHoldRequest.parser(),
                         TableMethods::release));
     }
 
-    private static CompletableFuture<ListTablesResponse> list(Call call, ListTablesRequest request) throws IOException {
+    private static CompletableFuture<ListTablesResponse> list(GrpcCall call, ListTablesRequest request)
+            throws IOException {
         GuardedStore store = call.guard().store();
-        CompletableFuture<Moment> moment = store.read(Asked.at(call, store, request.getOptions(), false));
+        CompletableFuture<Moment> moment = store.read(GrpcArguments.at(call, store, request.getOptions(), false));
         return Task.after(moment, call.workers(), () -> {
             ListTablesResponse.Builder answer = ListTablesResponse.newBuilder();
             for (Moment.Table table : moment.join().tables(request.getSizes())) {
@@ -86,12 +96,12 @@ final class TableMethods {
         });
     }
 
-    private static CompletableFuture<CreateTableResponse> create(Call call, CreateTableRequest request)
+    private static CompletableFuture<CreateTableResponse> create(GrpcCall call, CreateTableRequest request)
             throws IOException {
         TablePolicy policy = switch (request.getPolicy()) {
             case POLICY_UNSPECIFIED, POLICY_WRITE_ONCE -> TablePolicy.WRITE_ONCE;
             case POLICY_VERSIONED -> TablePolicy.VERSIONED;
-            case UNRECOGNIZED -> throw Asked.unknown("policy");
+            case UNRECOGNIZED -> throw GrpcArguments.unknown("policy");
         };
         return define(
                         call,
@@ -104,7 +114,7 @@ final class TableMethods {
                         CreateTableResponse.newBuilder().setCommit(commit).build());
     }
 
-    private static CompletableFuture<AlterTableResponse> alter(Call call, AlterTableRequest request)
+    private static CompletableFuture<AlterTableResponse> alter(GrpcCall call, AlterTableRequest request)
             throws IOException {
         return define(
                         call,
@@ -126,9 +136,10 @@ final class TableMethods {
         return period.isZero() ? "" : RetentionRule.text(period);
     }
 
-    private static CompletableFuture<ListHoldsResponse> holds(Call call, ListHoldsRequest request) throws IOException {
+    private static CompletableFuture<ListHoldsResponse> holds(GrpcCall call, ListHoldsRequest request)
+            throws IOException {
         GuardedStore store = call.guard().store();
-        CompletableFuture<Moment> moment = store.read(Asked.at(call, store, request.getOptions(), false));
+        CompletableFuture<Moment> moment = store.read(GrpcArguments.at(call, store, request.getOptions(), false));
         return Task.after(moment, call.workers(), () -> {
             ListHoldsResponse.Builder answer = ListHoldsResponse.newBuilder();
             for (Hold hold : moment.join().holds()) {
@@ -145,7 +156,8 @@ final class TableMethods {
         });
     }
 
-    private static CompletableFuture<PlaceHoldResponse> place(Call call, PlaceHoldRequest request) throws IOException {
+    private static CompletableFuture<PlaceHoldResponse> place(GrpcCall call, PlaceHoldRequest request)
+            throws IOException {
         Operation hold = new Operation.PlaceHold(
                 request.getName(),
                 named(request.getTable()),
@@ -157,7 +169,7 @@ final class TableMethods {
     }
 
     /** A late repetition could release a newer hold of the same name, so this call is not repeatable. */
-    private static CompletableFuture<ReleaseHoldResponse> release(Call call, ReleaseHoldRequest request)
+    private static CompletableFuture<ReleaseHoldResponse> release(GrpcCall call, ReleaseHoldRequest request)
             throws IOException {
         return commit(call, List.of(new Operation.ReleaseHold(request.getName(), request.getReason())))
                 .thenApply(commit ->
@@ -169,20 +181,20 @@ final class TableMethods {
         if (name.isEmpty()) {
             throw new IllegalArgumentException("the name of the table is missing");
         }
-        return Asked.clientTable(name);
+        return GrpcArguments.clientTable(name);
     }
 
-    private static CompletableFuture<io.blockdb.v1.Commit> define(Call call, List<Operation> definitions)
+    private static CompletableFuture<io.blockdb.v1.Commit> define(GrpcCall call, List<Operation> definitions)
             throws IOException {
         call.markRepeatable();
         return commit(call, definitions);
     }
 
-    private static CompletableFuture<io.blockdb.v1.Commit> commit(Call call, List<Operation> definitions)
+    private static CompletableFuture<io.blockdb.v1.Commit> commit(GrpcCall call, List<Operation> definitions)
             throws IOException {
         GuardedStore store = call.guard().store();
         Commit commit = store.define(definitions, "");
         return CompletableFuture.completedFuture(
-                Messages.commit(new Written(commit, store.ledgers().get(0), null)));
+                GrpcMessages.commit(new WriteResult(commit, store.ledgers().get(0), null)));
     }
 }

@@ -4,13 +4,13 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.KeyRange;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.InputSanitizer;
+import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.ForbiddenException;
-import io.blockdb.server.security.Guard;
-import io.blockdb.server.transactions.End;
 import io.blockdb.server.transactions.OpenTransactions;
-import io.blockdb.service.Detail;
+import io.blockdb.server.transactions.TransactionEnd;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
@@ -27,13 +27,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Transactions. Each lives on one call, and on the member that has taken the call. */
-record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nodeId, OpenTransactions transactions) {
-    List<Method> methods() {
+record TransactionMethods(
+        GrpcArguments asked, ServerConfig.Cluster settings, String nodeId, OpenTransactions transactions) {
+    List<GrpcMethod> methods() {
         return List.of(
-                Method.duplex(Method.named("Transact"), Method.Access.WRITE, this::transact),
-                Method.unary(
-                        Method.named("ResolveTransaction"),
-                        Method.Access.WRITE,
+                GrpcMethod.duplex(GrpcMethod.named("Transact"), GrpcMethod.Access.WRITE, this::transact),
+                GrpcMethod.unary(
+                        GrpcMethod.named("ResolveTransaction"),
+                        GrpcMethod.Access.WRITE,
                         ResolveTransactionRequest.parser(),
                         this::resolve));
     }
@@ -45,23 +46,25 @@ record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nod
         }
     }
 
-    private CompletableFuture<Void> transact(Call call) {
+    private CompletableFuture<Void> transact(GrpcCall call) {
         checkEnabled();
-        Steps steps = new Steps(this, call);
+        TransactionStream steps = new TransactionStream(this, call);
         CompletableFuture<Void> all = call.repeat(steps::next);
-        return all.handle((done, failure) -> steps).thenCompose(Steps::abandon).thenCompose(abandoned -> all);
+        return all.handle((done, failure) -> steps)
+                .thenCompose(TransactionStream::abandon)
+                .thenCompose(abandoned -> all);
     }
 
-    private CompletableFuture<ResolveTransactionResponse> resolve(Call call, ResolveTransactionRequest request) {
+    private CompletableFuture<ResolveTransactionResponse> resolve(GrpcCall call, ResolveTransactionRequest request) {
         checkEnabled();
         call.markRepeatable();
         String id = request.getTransactionId();
         String holder = OpenTransactions.holder(id);
         if (holder == null) {
-            throw OpenTransactions.unknown(Shown.text(id));
+            throw OpenTransactions.unknown(InputSanitizer.text(id));
         }
-        Guard guard = call.guard();
-        CompletableFuture<End> ended = !holder.equals(nodeId)
+        AccessGuard guard = call.guard();
+        CompletableFuture<TransactionEnd> ended = !holder.equals(nodeId)
                 ? transactions.lost(guard, id)
                 : transactions
                         .state(guard, id)
@@ -76,25 +79,25 @@ record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nod
         });
     }
 
-    private static Optional<io.blockdb.v1.Commit> commit(End end, String id) {
+    private static Optional<io.blockdb.v1.Commit> commit(TransactionEnd end, String id) {
         return Optional.ofNullable(end.committed() ? end.place() : null)
-                .map(place -> Messages.commit(end.ledger(), end.sequence(), place)
+                .map(place -> GrpcMessages.commit(end.ledger(), end.sequence(), place)
                         .setTransactionId(id)
                         .build());
     }
 
     /** The requests of one transaction. One thread at a time uses it. */
-    private static final class Steps {
-        private final Asked asked;
+    private static final class TransactionStream {
+        private final GrpcArguments arguments;
         private final OpenTransactions transactions;
         private final long secondsMax;
-        private final Call call;
+        private final GrpcCall call;
         private String id = "";
         private boolean hasWritten;
         private boolean ended;
 
-        Steps(TransactionMethods methods, Call call) {
-            this.asked = methods.asked;
+        TransactionStream(TransactionMethods methods, GrpcCall call) {
+            this.arguments = methods.asked;
             this.transactions = methods.transactions;
             this.secondsMax = methods.settings.transactionTimeout().toSeconds();
             this.call = call;
@@ -140,7 +143,7 @@ record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nod
         private CompletableFuture<TransactResponse.Builder> begin(TransactRequest.Begin begin) {
             long seconds = begin.getTimeoutSeconds() == 0
                     ? secondsMax
-                    : Asked.number("timeout_seconds", begin.getTimeoutSeconds(), 1, secondsMax);
+                    : GrpcArguments.number("timeout_seconds", begin.getTimeoutSeconds(), 1, secondsMax);
             return transactions
                     .begin(call.guard(), Duration.ofSeconds(seconds), begin.getReadOnly())
                     .thenApply(begun -> {
@@ -150,8 +153,8 @@ record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nod
         }
 
         private CompletableFuture<TransactResponse.Builder> get(TransactRequest.Get get) {
-            TableName table = Asked.clientTable(get.getTable());
-            byte[] key = asked.key(get.getKey());
+            TableName table = GrpcArguments.clientTable(get.getTable());
+            byte[] key = arguments.key(get.getKey());
             Executor threads = transactions.threads();
             return transactions.inside(
                     call.guard(),
@@ -163,29 +166,29 @@ record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nod
                             threads,
                             () -> {
                                 TransactResponse.Builder answer = TransactResponse.newBuilder();
-                                Entry entry = transaction.get(table, key, Detail.AUTHOR);
+                                Entry entry = transaction.get(table, key, EntryDetail.AUTHOR);
                                 if (entry != null && entry.revision().value() == null) {
                                     throw new ErasedException(entry.revision().erasureSequence());
                                 }
                                 return CompletableFuture.completedFuture(
-                                        entry == null ? answer : answer.addEntries(Messages.entry(entry)));
+                                        entry == null ? answer : answer.addEntries(GrpcMessages.entry(entry)));
                             }));
         }
 
         private CompletableFuture<TransactResponse.Builder> scan(TransactRequest.Scan scan) {
-            TableName table = Asked.clientTable(scan.getTable());
-            KeyRange range = Asked.range(scan.getRange());
-            int most = asked.limits().pageEntries();
-            long limit = scan.getLimit() == 0 ? most : Asked.number("limit", scan.getLimit(), 1, most);
+            TableName table = GrpcArguments.clientTable(scan.getTable());
+            KeyRange range = GrpcArguments.range(scan.getRange());
+            int most = arguments.limits().pageEntries();
+            long limit = scan.getLimit() == 0 ? most : GrpcArguments.number("limit", scan.getLimit(), 1, most);
             return transactions.inside(
                     call.guard(),
                     id,
                     transaction -> Task.now(() -> {
                         TransactResponse.Builder answer = TransactResponse.newBuilder();
                         AtomicLong bytes = new AtomicLong();
-                        byte[] next = transaction.scan(table, range, Detail.VALUE, entry -> {
-                            io.blockdb.v1.Entry shown = Messages.entry(entry);
-                            boolean fits = bytes.addAndGet(shown.getSerializedSize()) <= Messages.PAGE_BYTES
+                        byte[] next = transaction.scan(table, range, EntryDetail.VALUE, entry -> {
+                            io.blockdb.v1.Entry shown = GrpcMessages.entry(entry);
+                            boolean fits = bytes.addAndGet(shown.getSerializedSize()) <= GrpcMessages.PAGE_BYTES
                                     && answer.getEntriesCount() < limit;
                             if (fits || answer.getEntriesCount() == 0) {
                                 answer.addEntries(shown);
@@ -193,14 +196,14 @@ record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nod
                             }
                             return false;
                         });
-                        return next == null ? answer : answer.setNextKey(Messages.bytes(next));
+                        return next == null ? answer : answer.setNextKey(GrpcMessages.bytes(next));
                     }));
         }
 
         private CompletableFuture<TransactResponse.Builder> write(Operation operation) {
-            TableName table = Asked.clientTable(operation.getTable());
-            byte[] key = asked.key(operation.getKey());
-            byte[] value = asked.value(operation);
+            TableName table = GrpcArguments.clientTable(operation.getTable());
+            byte[] key = arguments.key(operation.getKey());
+            byte[] value = arguments.value(operation);
             hasWritten = true;
             return transactions.inside(
                     call.guard(),
@@ -210,13 +213,16 @@ record TransactionMethods(Asked asked, ServerConfig.Cluster settings, String nod
                             transaction.delete(table, key);
                         } else {
                             transaction.put(
-                                    table, key, value, Asked.expiry(call.guard().store(), operation));
+                                    table,
+                                    key,
+                                    value,
+                                    GrpcArguments.expiry(call.guard().store(), operation));
                         }
                         return TransactResponse.newBuilder();
                     }));
         }
 
-        private TransactResponse.Builder end(End end) {
+        private TransactResponse.Builder end(TransactionEnd end) {
             ended = true;
             TransactResponse.Builder answer = TransactResponse.newBuilder();
             commit(end, id).ifPresent(answer::setCommit);

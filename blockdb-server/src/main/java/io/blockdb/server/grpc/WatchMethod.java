@@ -2,12 +2,12 @@ package io.blockdb.server.grpc;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
-import io.blockdb.server.feed.EventForm;
+import io.blockdb.server.feed.EventFormat;
+import io.blockdb.server.feed.EventSink;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedEntry;
-import io.blockdb.server.feed.Outlet;
-import io.blockdb.server.feed.Rights;
-import io.blockdb.server.feed.Selection;
+import io.blockdb.server.feed.FeedRights;
+import io.blockdb.server.feed.WatchFilter;
 import io.blockdb.server.feed.WatchRefusedException;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.ErrorCode;
@@ -22,31 +22,33 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** The live feed. */
-record WatchMethod(Asked asked, Feed feed) {
+record WatchMethod(GrpcArguments asked, Feed feed) {
     private static final String ALL_TABLES = "*";
 
-    List<Method> methods() {
-        return List.of(Method.streaming(Method.named("Watch"), Method.Access.READ, WatchRequest.parser(), this::watch));
+    List<GrpcMethod> methods() {
+        return List.of(GrpcMethod.streaming(
+                GrpcMethod.named("Watch"), GrpcMethod.Access.READ, WatchRequest.parser(), this::watch));
     }
 
-    private CompletableFuture<Void> watch(Call call, WatchRequest request) throws IOException {
+    private CompletableFuture<Void> watch(GrpcCall call, WatchRequest request) throws IOException {
         GuardedStore store = call.guard().store();
-        Selection selection = selection(request);
-        io.blockdb.server.feed.WatchRequest wanted = new io.blockdb.server.feed.WatchRequest(
+        WatchFilter selection = selection(request);
+        io.blockdb.server.feed.WatchParameters wanted = new io.blockdb.server.feed.WatchParameters(
                 selection,
-                Rights.of(call.guard(), selection, request.getValues()),
-                Events.FORM,
+                FeedRights.of(call.guard(), selection, request.getValues()),
+                GrpcEventFormat.FORM,
                 request.hasFromSequence()
-                        ? Asked.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE)
+                        ? GrpcArguments.number("from_sequence", request.getFromSequence(), 0, Long.MAX_VALUE)
                         : -1,
                 request.getLastEventId().isEmpty() ? null : request.getLastEventId());
-        int named = request.getLedgerId().isEmpty() ? wanted.shard() : Asked.shard(store, request.getLedgerId());
+        int named =
+                request.getLedgerId().isEmpty() ? wanted.shard() : GrpcArguments.shard(store, request.getLedgerId());
         call.becomeWatcher();
         CompletableFuture<Void> over = new CompletableFuture<>();
         try {
-            Feed.Watch watch = feed.watch(wanted.narrowed(store, named), () -> new ToCall(call, over));
+            Feed.Watch watch = feed.watch(wanted.narrowed(store, named), () -> new CallSink(call, over));
             CompletableFuture<?> unused = call.aborted().thenRun(() -> {
-                watch.lost();
+                watch.onConnectionLost();
                 over.complete(null);
             });
         } catch (WatchRefusedException e) {
@@ -55,28 +57,29 @@ record WatchMethod(Asked asked, Feed feed) {
         return over;
     }
 
-    private Selection selection(WatchRequest request) {
+    private WatchFilter selection(WatchRequest request) {
         if (request.getTable().equals(ALL_TABLES)) {
             if (request.hasKey() || request.hasPrefix()) {
                 throw new IllegalArgumentException(
                         "the table * means all tables, and cannot be combined with key or prefix");
             }
-            return Selection.ofAllTables();
+            return WatchFilter.ofAllTables();
         }
-        TableName table = Asked.table(request.getTable());
+        TableName table = GrpcArguments.table(request.getTable());
         if (request.hasKey()) {
-            return Selection.ofKey(table, asked.key(request.getKey()));
+            return WatchFilter.ofKey(table, asked.key(request.getKey()));
         }
         return request.getPrefix().isEmpty()
-                ? Selection.ofTable(table)
-                : Selection.ofPrefix(table, asked.key(request.getPrefix()));
+                ? WatchFilter.ofTable(table)
+                : WatchFilter.ofPrefix(table, asked.key(request.getPrefix()));
     }
 
     /** Passes the events of a watcher to its call. */
-    private record ToCall(Call call, CompletableFuture<Void> over) implements Outlet {
+    private record CallSink(GrpcCall call, CompletableFuture<Void> over) implements EventSink {
         @Override
-        public void write(ByteBuffer bytes, Outlet.Written answer) {
-            CompletableFuture<?> unused = call.send(bytes).whenComplete((sent, failure) -> answer.over(failure));
+        public void write(ByteBuffer bytes, EventSink.WriteCallback answer) {
+            CompletableFuture<?> unused =
+                    call.send(bytes).whenComplete((sent, failure) -> answer.onWriteComplete(failure));
         }
 
         @Override
@@ -91,7 +94,7 @@ record WatchMethod(Asked asked, Feed feed) {
     }
 
     /** The fields of a message can be written one after the other. So the id is each watcher's own, and all share the entry. */
-    private enum Events implements EventForm {
+    private enum GrpcEventFormat implements EventFormat {
         FORM;
 
         @Override
@@ -106,12 +109,13 @@ record WatchMethod(Asked asked, Feed feed) {
 
         @Override
         public byte[] beginning(String id, int dataLength) {
-            return Frames.beginning(WatchResponse.newBuilder().setEventId(id).build(), dataLength);
+            return GrpcFrames.beginning(
+                    WatchResponse.newBuilder().setEventId(id).build(), dataLength);
         }
 
         @Override
         public byte[] data(FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue) {
-            io.blockdb.v1.Entry.Builder shown = Messages.key(entry.table(), entry.key(), entry.sequence())
+            io.blockdb.v1.Entry.Builder shown = GrpcMessages.key(entry.table(), entry.key(), entry.sequence())
                     .setLedgerId(ledger.toString())
                     .setDeleted(!entry.put())
                     .setExpiresAt(entry.expiresAt())
@@ -121,7 +125,7 @@ record WatchMethod(Asked asked, Feed feed) {
             byte[] value = entry.value();
             Long erasure = entry.erasure();
             if (withValue && value != null) {
-                shown.setValue(Messages.bytes(value));
+                shown.setValue(GrpcMessages.bytes(value));
             }
             if (withValue && erasure != null) {
                 shown.setErasureSequence(erasure);

@@ -16,23 +16,27 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Put, delete and batch. No thread waits for the disk. */
-record WriteMethods(Asked asked) {
-    List<Method> methods() {
+record WriteMethods(GrpcArguments asked) {
+    List<GrpcMethod> methods() {
         return List.of(
-                Method.unary(Method.named("Put"), Method.Access.WRITE, PutRequest.parser(), this::put)
+                GrpcMethod.unary(GrpcMethod.named("Put"), GrpcMethod.Access.WRITE, PutRequest.parser(), this::put)
                         .quickly(),
-                Method.unary(Method.named("Delete"), Method.Access.WRITE, DeleteRequest.parser(), this::delete)
+                GrpcMethod.unary(
+                                GrpcMethod.named("Delete"),
+                                GrpcMethod.Access.WRITE,
+                                DeleteRequest.parser(),
+                                this::delete)
                         .quickly(),
-                Method.unary(Method.named("Batch"), Method.Access.WRITE, BatchRequest.parser(), this::batch)
+                GrpcMethod.unary(GrpcMethod.named("Batch"), GrpcMethod.Access.WRITE, BatchRequest.parser(), this::batch)
                         .quickly(),
-                Method.duplex(
-                                Method.named("StreamWrite"),
-                                Method.Access.WRITE,
+                GrpcMethod.duplex(
+                                GrpcMethod.named("StreamWrite"),
+                                GrpcMethod.Access.WRITE,
                                 call -> new WriteStream(asked, call).run())
                         .quickly());
     }
 
-    private CompletableFuture<PutResponse> put(Call call, PutRequest request) throws IOException {
+    private CompletableFuture<PutResponse> put(GrpcCall call, PutRequest request) throws IOException {
         Operation.Builder put = Operation.newBuilder()
                 .setTable(request.getTable())
                 .setKey(request.getKey())
@@ -53,7 +57,7 @@ record WriteMethods(Asked asked) {
                 .thenApply(commit -> PutResponse.newBuilder().setCommit(commit).build());
     }
 
-    private CompletableFuture<DeleteResponse> delete(Call call, DeleteRequest request) throws IOException {
+    private CompletableFuture<DeleteResponse> delete(GrpcCall call, DeleteRequest request) throws IOException {
         Operation.Builder delete = Operation.newBuilder()
                 .setTable(request.getTable())
                 .setKey(request.getKey())
@@ -72,21 +76,21 @@ record WriteMethods(Asked asked) {
         return Condition.newBuilder().setTable(operation.getTable()).setKey(operation.getKey());
     }
 
-    private CompletableFuture<BatchResponse> batch(Call call, BatchRequest request) throws IOException {
+    private CompletableFuture<BatchResponse> batch(GrpcCall call, BatchRequest request) throws IOException {
         return write(call, request)
                 .thenApply(
                         commit -> BatchResponse.newBuilder().setCommit(commit).build());
     }
 
-    private CompletableFuture<Commit> write(Call call, BatchRequest request) throws IOException {
+    private CompletableFuture<Commit> write(GrpcCall call, BatchRequest request) throws IOException {
         GuardedStore store = call.guard().store();
         WriteBatch batch = asked.batch(store, request);
         if (!request.getRequestId().isEmpty()) {
             call.markRepeatable();
         }
-        return store.write(batch, call.lane()).thenApply(written -> {
+        return store.write(batch, call.loop()).thenApply(written -> {
             call.wroteTo(written.ledger());
-            return Messages.commit(written);
+            return GrpcMessages.commit(written);
         });
     }
 }

@@ -30,8 +30,8 @@ final class WriteStream {
     /** Of memory, which is several times the length of the requests. */
     private static final long BYTES_MAX = 8 << 20;
 
-    private final Asked asked;
-    private final Call call;
+    private final GrpcArguments arguments;
+    private final GrpcCall call;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
     private final CRC32C checksum = new CRC32C();
 
@@ -45,13 +45,13 @@ final class WriteStream {
     private long bytes;
     private boolean reading;
 
-    WriteStream(Asked asked, Call call) {
-        this.asked = asked;
+    WriteStream(GrpcArguments arguments, GrpcCall call) {
+        this.arguments = arguments;
         this.call = call;
     }
 
     CompletableFuture<Void> run() {
-        call.lane().execute(this::read);
+        call.loop().execute(this::read);
         return done;
     }
 
@@ -69,7 +69,7 @@ final class WriteStream {
                                 end(failure);
                             }
                         },
-                        call.lane());
+                        call.loop());
     }
 
     /** Ends the call after the last answer. Nothing more is read. */
@@ -96,7 +96,7 @@ final class WriteStream {
         if (Collections.disjoint(busy, keys)) {
             write(batch, keys, memory);
         } else {
-            CompletableFuture<?> unused = answered.thenRunAsync(() -> write(batch, keys, memory), call.lane());
+            CompletableFuture<?> unused = answered.thenRunAsync(() -> write(batch, keys, memory), call.loop());
         }
     }
 
@@ -113,17 +113,17 @@ final class WriteStream {
         boolean repeatable = !batch.getRequestId().isEmpty();
         CompletableFuture<StreamWriteResponse> result = call.work(() -> {
                     GuardedStore store = call.guard().store();
-                    return store.write(asked.batch(store, batch), call.lane());
+                    return store.write(arguments.batch(store, batch), call.loop());
                 })
                 .handle((written, failure) -> {
                     StreamWriteResponse.Builder answer = StreamWriteResponse.newBuilder();
                     return (failure == null
-                                    ? answer.setCommit(Messages.commit(written))
+                                    ? answer.setCommit(GrpcMessages.commit(written))
                                     : answer.setError(Objects.requireNonNull(
                                             call.explain(failure, repeatable).error())))
                             .build();
                 });
-        answered = answered.thenAcceptBothAsync(result, (before, answer) -> answer(answer, keys, memory), call.lane());
+        answered = answered.thenAcceptBothAsync(result, (before, answer) -> answer(answer, keys, memory), call.loop());
         reading = false;
         read();
     }
@@ -131,14 +131,14 @@ final class WriteStream {
     /** A batch keeps its place until the client has taken the answer. */
     private void answer(StreamWriteResponse answer, List<Integer> keys, long memory) {
         keys.forEach(busy::remove);
-        CompletableFuture<?> unused = call.send(ByteBuffer.wrap(Frames.of(answer)))
+        CompletableFuture<?> unused = call.send(ByteBuffer.wrap(GrpcFrames.of(answer)))
                 .whenCompleteAsync(
                         (sent, failure) -> {
                             batches--;
                             bytes -= memory;
-                            call.memory().give(memory);
+                            call.memory().release(memory);
                             read();
                         },
-                        call.lane());
+                        call.loop());
     }
 }

@@ -29,7 +29,7 @@ public final class EntityTags {
             if (stripped.equals("*") || isSame(stripped, tag)) {
                 return true;
             }
-            if (isSame(stripped, compressed) && Delivery.takesGzip(ctx.header("Accept-Encoding"))) {
+            if (isSame(stripped, compressed) && HttpResponseSender.takesGzip(ctx.header("Accept-Encoding"))) {
                 ctx.header(HEADER, compressed);
                 return true;
             }
@@ -44,7 +44,7 @@ public final class EntityTags {
 
     /** Changes the tag for a compressed response, which is a representation of its own. */
     static void compress(Context ctx) {
-        String tag = Jetty.responseHeader(ctx, HEADER);
+        String tag = JettyAccess.responseHeader(ctx, HEADER);
         if (tag != null) {
             ctx.header(HEADER, compressed(tag));
         }

@@ -53,7 +53,7 @@ final class HeaderDeadline extends AbstractLifeCycle {
     @Override
     protected void doStart() throws Exception {
         scheduler.start();
-        scheduler.schedule(this::look, LOOK_SECONDS, TimeUnit.SECONDS);
+        scheduler.schedule(this::checkTimeouts, LOOK_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override
@@ -61,13 +61,13 @@ final class HeaderDeadline extends AbstractLifeCycle {
         scheduler.stop();
     }
 
-    private void look() {
+    private void checkTimeouts() {
         long now = System.nanoTime();
         for (KeyPathConnectionFactory.KeyPathConnection connection : open) {
             if (connection.headerIsLate(now, limitNanos)) {
                 connection.getEndPoint().close();
             }
         }
-        scheduler.schedule(this::look, LOOK_SECONDS, TimeUnit.SECONDS);
+        scheduler.schedule(this::checkTimeouts, LOOK_SECONDS, TimeUnit.SECONDS);
     }
 }

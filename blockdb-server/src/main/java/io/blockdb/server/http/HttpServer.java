@@ -2,11 +2,11 @@ package io.blockdb.server.http;
 
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
-import io.blockdb.server.net.Answers;
-import io.blockdb.server.net.Http2Face;
-import io.blockdb.server.net.Traffic;
+import io.blockdb.server.net.Http2Protocol;
+import io.blockdb.server.net.SharedPortResources;
+import io.blockdb.server.net.WriteResponseExecutor;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.service.MemoryBudget;
 import io.javalin.Javalin;
@@ -47,14 +47,14 @@ public final class HttpServer implements AutoCloseable {
     private volatile @Nullable ServerConnector connector;
 
     private final HttpSettings settings;
-    private final RequestWatch watch;
-    private final Routes routes;
-    private final FeedPlaces feeds;
-    private final Traffic traffic;
-    private final @Nullable Http2Face grpc;
+    private final HttpRequestLogger watch;
+    private final HttpRouter routes;
+    private final FeedConnectionLimiter feeds;
+    private final SharedPortResources traffic;
+    private final @Nullable Http2Protocol grpc;
     private final HeaderDeadline headers;
-    private final @Nullable TlsConnection tls;
-    private final Relay relay;
+    private final @Nullable TlsConnectorFactory tls;
+    private final HttpForwarder forwarder;
 
     /**
      * What a server serves.
@@ -64,11 +64,11 @@ public final class HttpServer implements AutoCloseable {
      * @param relay passes requests on to other members
      * @param grpc takes the connections of HTTP/2; null if they are refused
      */
-    public record Site(
+    public record Application(
             List<Route> routes,
             QueryParameters parameters,
-            Relay relay,
-            @Nullable Http2Face grpc) {}
+            HttpForwarder relay,
+            @Nullable Http2Protocol grpc) {}
 
     /**
      * Creates an interface that is not listening yet.
@@ -76,7 +76,7 @@ public final class HttpServer implements AutoCloseable {
      * @param config its settings
      * @param certificates the certificates for TLS; null: no TLS
      * @param node the node that it serves
-     * @param gate authenticates callers
+     * @param authenticator authenticates callers
      * @param memory what its requests may take
      * @param metrics receives its figures
      * @param traffic its threads, limits and log
@@ -86,21 +86,21 @@ public final class HttpServer implements AutoCloseable {
             ServerConfig config,
             @Nullable Certificates certificates,
             Node node,
-            Gate gate,
+            CallerAuthenticator authenticator,
             MemoryBudget memory,
             Metrics metrics,
-            Traffic traffic,
-            Function<Executor, Site> sites) {
+            SharedPortResources traffic,
+            Function<Executor, Application> sites) {
         this.settings = HttpSettings.of(config);
         this.traffic = traffic;
         this.headers = new HeaderDeadline(settings.limits().headerTimeout());
-        this.tls = certificates == null ? null : new TlsConnection(certificates, headers);
-        this.watch = new RequestWatch(traffic.log());
-        this.feeds = new FeedPlaces(settings.connectionsMax(), traffic.limits());
-        Site site = sites.apply(answers());
-        this.relay = site.relay();
+        this.tls = certificates == null ? null : new TlsConnectorFactory(certificates, headers);
+        this.watch = new HttpRequestLogger(traffic.log());
+        this.feeds = new FeedConnectionLimiter(settings.connectionsMax(), traffic.limits());
+        Application site = sites.apply(answers());
+        this.forwarder = site.relay();
         this.grpc = site.grpc();
-        this.routes = new Routes(settings, traffic, feeds, node, gate, memory, site);
+        this.routes = new HttpRouter(settings, traffic, feeds, node, authenticator, memory, site);
         metrics.gauge("blockdb_http_connections", "Open connections.", this::connections);
         metrics.counter(
                 "blockdb_watchers_refused", "Watchers that were refused because there were too many.", feeds::refused);
@@ -126,15 +126,15 @@ public final class HttpServer implements AutoCloseable {
         config.jetty.modifyHttpConfiguration(this::limit);
         config.jetty.modifyServer(this::wrap);
         config.jetty.addConnector(this::connector);
-        if (relay.isNeeded()) {
-            config.jetty.addConnector(relay::connector);
+        if (forwarder.isNeeded()) {
+            config.jetty.addConnector(forwarder::connector);
         }
         routes.register(config.routes);
     }
 
     /** Runs tasks on a few of the threads: those that answer writes, or those that open live feeds. */
     private Executor answers() {
-        return new Answers(traffic.threads(), Runtime.getRuntime().availableProcessors());
+        return new WriteResponseExecutor(traffic.threads(), Runtime.getRuntime().availableProcessors());
     }
 
     private void limit(HttpConfiguration http) {
@@ -143,17 +143,17 @@ public final class HttpServer implements AutoCloseable {
         http.setSendServerVersion(false);
         http.setHeaderCacheSize(
                 0); // Jetty's 1024 take 100 KB for each connection, and thousands of idle connections filled the heap.
-        http.setOutputBufferSize(Delivery.AT_ONCE);
-        http.setOutputAggregationSize(Delivery.AT_ONCE);
+        http.setOutputBufferSize(HttpResponseSender.AT_ONCE);
+        http.setOutputAggregationSize(HttpResponseSender.AT_ONCE);
         http.setIdleTimeout(settings.limits().idleTimeout().toMillis());
     }
 
     private ServerConnector connector(Server server, HttpConfiguration http) {
         ServerConnector made = tls == null
-                ? new Port(server, new KeyPathConnectionFactory(http, headers))
+                ? new HttpConnector(server, new KeyPathConnectionFactory(http, headers))
                 : tls.connector(server, http);
         if (grpc != null) {
-            made.addConnectionFactory(new Http2Connections(http, grpc, tls != null));
+            made.addConnectionFactory(new GrpcConnectionFactory(http, grpc, tls != null));
         }
         made.setHost(settings.host());
         made.setPort(settings.port());
@@ -171,12 +171,12 @@ public final class HttpServer implements AutoCloseable {
     private void wrap(Server server) {
         server.setRequestLog(watch);
         server.setHandler(feeds.handler(answers())); // in place of Javalin's statistics, which nobody reads
-        server.insertHandler(new Shortcut(routes, settings.requestTimeoutMillis(), traffic.threads()));
+        server.insertHandler(new FastPathHandler(routes, settings.requestTimeoutMillis(), traffic.threads()));
         server.insertHandler(headers.handler());
         server.addBean(headers);
         server.insertHandler(new GracefulHandler());
         server.setStopTimeout(settings.shutdownTimeoutMillis());
-        server.setErrorHandler(new ContainerErrors());
+        server.setErrorHandler(new JettyErrorHandler());
         server.addBean(new NetworkConnectionLimit(settings.connectionsMax(), server));
     }
 

@@ -1,6 +1,6 @@
 package io.blockdb.server.http;
 
-import io.blockdb.server.config.FileHandles;
+import io.blockdb.server.config.FileDescriptorBudget;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.routes.TableRoutes;
 import java.util.List;
@@ -39,7 +39,7 @@ record HttpSettings(
         return new HttpSettings(
                 server.host(),
                 server.port(),
-                FileHandles.of(config).connections(),
+                FileDescriptorBudget.of(config).connections(),
                 server.requestTimeout().toMillis(),
                 server.shutdownTimeout().toMillis(),
                 server.enableCors(),

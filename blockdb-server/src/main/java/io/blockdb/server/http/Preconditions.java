@@ -2,8 +2,8 @@ package io.blockdb.server.http;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
-import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.net.InputSanitizer;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.util.List;
@@ -46,7 +46,7 @@ public final class Preconditions {
      * Checks that a request has no unsupported conditions.
      *
      * @param route the path of the route, or an empty string if there is none
-     * @throws Problem if it has one
+     * @throws HttpProblem if it has one
      */
     static void check(Context ctx, String route) {
         String method = ctx.method().name();
@@ -54,7 +54,7 @@ public final class Preconditions {
         boolean writesKey = route.equals(PUT) || route.equals(KEYS);
         for (String name : reads ? OF_READS : OF_WRITES) {
             if (ctx.header(name) != null && !(writesKey && OF_KEYS.contains(name))) {
-                throw Problem.invalid(
+                throw HttpProblem.invalid(
                         reads
                                 ? "the header " + name + " is not supported: compare the ETag of the response"
                                 : "nothing was done: the header " + name + " is not supported here. A put or delete of"
@@ -62,8 +62,8 @@ public final class Preconditions {
                                         + " take if_sequence and if_absent");
             }
         }
-        if (method.equals("DELETE") && Body.isSent(ctx)) {
-            throw Problem.invalid("nothing was done: a DELETE has no body; put its parameters in the query");
+        if (method.equals("DELETE") && RequestBodyReader.isSent(ctx)) {
+            throw HttpProblem.invalid("nothing was done: a DELETE has no body; put its parameters in the query");
         }
     }
 
@@ -72,20 +72,22 @@ public final class Preconditions {
         String match = ctx.header(MATCH);
         String noneMatch = ctx.header(NONE_MATCH);
         if (match != null && noneMatch != null) {
-            throw Problem.invalid("If-Match cannot be combined with If-None-Match");
+            throw HttpProblem.invalid("If-Match cannot be combined with If-None-Match");
         }
         if (noneMatch != null && HandlerType.DELETE.equals(ctx.method())) {
-            throw Problem.invalid("If-None-Match is not for a delete: an absent key cannot be deleted");
+            throw HttpProblem.invalid("If-None-Match is not for a delete: an absent key cannot be deleted");
         }
         if (match != null) {
             Matcher tag = TAG.matcher(match.strip());
             if (!tag.matches()) {
-                throw Problem.invalid("If-Match must be the ETag of a get, is '" + Shown.text(match) + "'");
+                throw HttpProblem.invalid(
+                        "If-Match must be the ETag of a get, is '" + InputSanitizer.text(match) + "'");
             }
             return new Condition.Unchanged(table, key, Long.parseLong(tag.group(1)));
         }
         if (noneMatch != null && !noneMatch.strip().equals("*")) {
-            throw Problem.invalid("If-None-Match must be * for a write, is '" + Shown.text(noneMatch) + "'");
+            throw HttpProblem.invalid(
+                    "If-None-Match must be * for a write, is '" + InputSanitizer.text(noneMatch) + "'");
         }
         return noneMatch == null ? null : new Condition.Absent(table, key);
     }

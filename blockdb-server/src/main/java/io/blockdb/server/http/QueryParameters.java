@@ -4,8 +4,8 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.base.Spelling;
-import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -123,7 +123,7 @@ public final class QueryParameters {
      * ignored: clients add such parameters to bypass caches.
      *
      * @param route the template of the route's path
-     * @throws Problem if the query is refused
+     * @throws HttpProblem if the query is refused
      */
     void check(String method, String route, Map<String, List<String>> query) {
         if (query.isEmpty()) {
@@ -137,17 +137,17 @@ public final class QueryParameters {
                 return;
             }
             if (!known.contains(name)) {
-                throw Problem.invalid(unknown(name, known));
+                throw HttpProblem.invalid(unknown(name, known));
             }
             if (values.size() > 1) {
-                throw Problem.invalid("the query has " + name + " " + values.size() + " times: give it once");
+                throw HttpProblem.invalid("the query has " + name + " " + values.size() + " times: give it once");
             }
         });
     }
 
     private static String unknown(String name, Set<String> known) {
         String nearest = Spelling.nearest(name, known);
-        return "unknown query parameter '" + Shown.text(name) + "'"
+        return "unknown query parameter '" + InputSanitizer.text(name) + "'"
                 + (nearest == null ? "." : ": did you mean '" + nearest + "'?")
                 + (known.isEmpty() ? " This path has none." : " Known here: " + String.join(", ", known));
     }

@@ -11,7 +11,7 @@ public final class RequestIds {
 
     /** The id in the response to a request. */
     public static String of(Context ctx) {
-        String id = Jetty.responseHeader(ctx, HEADER);
+        String id = JettyAccess.responseHeader(ctx, HEADER);
         return id == null ? "-" : id;
     }
 }

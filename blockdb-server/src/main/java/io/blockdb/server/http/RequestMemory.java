@@ -1,6 +1,6 @@
 package io.blockdb.server.http;
 
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.RequestLimits;
 import io.blockdb.service.MemoryBudget;
 import io.javalin.http.Context;
@@ -56,7 +56,7 @@ public final class RequestMemory {
 
     /** Counts the body before it is read. One body of the largest size always fits if no other request takes memory. */
     void countBody(int bytesMax) {
-        long length = Jetty.request(ctx).getLength();
+        long length = JettyAccess.request(ctx).getLength();
         boolean unknown = length < 0 && ctx.header("Transfer-Encoding") != null;
         if (unknown || (length > SMALL_BODY && length <= bytesMax)) {
             countBodyAs(unknown ? bytesMax : length);
@@ -78,7 +78,7 @@ public final class RequestMemory {
         if (length > SMALL_TARGET) {
             MemoryBudget.Account kept = budget.forState();
             take(kept, (long) BODY_COPIES * length, "too many watchers have long keys");
-            Request.addCompletionListener(Jetty.request(ctx), failure -> kept.close());
+            Request.addCompletionListener(JettyAccess.request(ctx), failure -> kept.close());
         }
     }
 
@@ -104,12 +104,12 @@ public final class RequestMemory {
     /** Counts more bytes of the response. They stay in memory until the client has them, or the connection is lost. */
     void countResponse(long more) {
         responseLength += more;
-        long missing = responseLength - Delivery.AT_ONCE - response.held();
+        long missing = responseLength - HttpResponseSender.AT_ONCE - response.held();
         if (missing > 0) {
             boolean first = response.held() == 0;
-            take(response, Math.max(missing, Delivery.AT_ONCE), "too many large responses are in transit");
+            take(response, Math.max(missing, HttpResponseSender.AT_ONCE), "too many large responses are in transit");
             if (first) {
-                Request.addCompletionListener(Jetty.request(ctx), failure -> response.close());
+                Request.addCompletionListener(JettyAccess.request(ctx), failure -> response.close());
             }
         }
     }
@@ -145,8 +145,8 @@ public final class RequestMemory {
         }
     }
 
-    private static Problem refusal(String why) {
-        return new Problem(Problem.Kind.RATE_LIMITED, why + ": repeat the request later").retryAfter(1);
+    private static HttpProblem refusal(String why) {
+        return new HttpProblem(HttpProblem.Kind.RATE_LIMITED, why + ": repeat the request later").retryAfter(1);
     }
 
     /** Releases all but the response, once that is complete. */

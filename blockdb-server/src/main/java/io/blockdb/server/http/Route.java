@@ -13,15 +13,15 @@ import java.util.List;
  * @param forms the media types of its response, the default first
  * @param handler handles the requests
  */
-public record Route(HandlerType method, String template, Access access, List<String> forms, Handler handler) {
+public record Route(HandlerType method, String template, RouteAccess access, List<String> forms, Handler handler) {
     /** Copies the list. */
     public Route {
         forms = List.copyOf(forms);
     }
 
     /** A route that answers with JSON. */
-    public Route(HandlerType method, String template, Access access, Handler handler) {
-        this(method, template, access, List.of(Negotiation.JSON), handler);
+    public Route(HandlerType method, String template, RouteAccess access, Handler handler) {
+        this(method, template, access, List.of(ContentNegotiation.JSON), handler);
     }
 
     /** The handler, preceded by a check that the client accepts one of the media types. */
@@ -30,7 +30,7 @@ public record Route(HandlerType method, String template, Access access, List<Str
             if (forms.size() > 1) {
                 ctx.addHeader("Vary", "Accept");
             }
-            Negotiation.check(ctx, forms);
+            ContentNegotiation.check(ctx, forms);
             handler.handle(ctx);
         };
     }

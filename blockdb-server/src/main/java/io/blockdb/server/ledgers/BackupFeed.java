@@ -68,9 +68,9 @@ record BackupFeed(List<BackupShard> shards, BackupSource.Cuts cuts) {
     }
 
     /** This class and the next are apart, so that a single server loads nothing of Raft. */
-    private record AnyReplica(NodeShards.Offered<BackupShard> offered, int shard) implements BackupShard {
+    private record AnyReplica(NodeShards.ServiceLocator<BackupShard> offered, int shard) implements BackupShard {
         static BackupFeed feed(NodeShards shards) {
-            NodeShards.Offered<BackupShard> offered =
+            NodeShards.ServiceLocator<BackupShard> offered =
                     shards.offer(BackupShard.class, READING_PATIENCE, shard -> new OwnReplica(shards.node(shard)));
             return new BackupFeed(
                     IntStream.range(0, shards.count())

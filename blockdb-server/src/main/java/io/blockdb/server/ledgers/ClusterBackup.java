@@ -4,7 +4,7 @@ import io.blockdb.db.BackupReport;
 import io.blockdb.db.BackupSource;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.calls.NotServedException;
-import io.blockdb.raft.placement.Census;
+import io.blockdb.raft.placement.ClusterTopology;
 import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
@@ -35,7 +35,7 @@ final class ClusterBackup {
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final NodeShards shards;
-    private final NodeShards.Offered<BackupSource> offered;
+    private final NodeShards.ServiceLocator<BackupSource> offered;
 
     /** Also offers the replicas of this member to the backups of the others. */
     ClusterBackup(NodeShards shards) {
@@ -54,17 +54,17 @@ final class ClusterBackup {
     /** A replica serves a moment before it has a key. The cut waits for that key, so that any replica can sign it. */
     private List<Long> cut() throws IOException {
         long begin = System.nanoTime();
-        while (expectsKey(shards.all().replicas().census()) && System.nanoTime() - begin < NEW_KEY_NANOS) {
+        while (expectsKey(shards.all().replicas().topology()) && System.nanoTime() - begin < NEW_KEY_NANOS) {
             LockSupport.parkNanos(PAUSE_NANOS);
         }
         return shards.all().reads().cut().heights();
     }
 
-    private static boolean expectsKey(Census census) {
-        return census.replicas().stream()
+    private static boolean expectsKey(ClusterTopology topology) {
+        return topology.replicas().stream()
                 .anyMatch(replica -> replica.serves()
                         && !replica.canSign()
-                        && census.of(replica.shard()).stream().anyMatch(ReplicaStatus::canSign));
+                        && topology.of(replica.shard()).stream().anyMatch(ReplicaStatus::canSign));
     }
 
     private record AnyReplica(ShardService<BackupSource> service, int shard) implements BackupSource {

@@ -1,17 +1,17 @@
 package io.blockdb.server.ledgers;
 
-import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.base.Hash;
 import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceRights;
+import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
-import io.blockdb.evidence.Selection;
-import io.blockdb.evidence.Sight;
-import io.blockdb.server.anchors.Anchors;
+import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.ForbiddenException;
-import io.blockdb.server.security.Guard;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
@@ -35,8 +35,8 @@ public final class EvidenceFiles {
     private static final long TURN_SECONDS = 20;
 
     private final Node node;
-    private final Anchors anchors;
-    private final NodeShards.@Nullable Offered<PartWriter> holders;
+    private final AnchorScheduler anchors;
+    private final NodeShards.@Nullable ServiceLocator<PartWriter> holders;
 
     /** A part is in memory several times while it is written, also for another member. So one is written at a time. */
     private final Semaphore turn = new Semaphore(1, true);
@@ -44,10 +44,11 @@ public final class EvidenceFiles {
     /** What a member offers for each ledger that it holds. The member that asks checks the rights. */
     public interface PartWriter {
         /** As {@link EvidenceWriter#write}, with every write that the ledger has acknowledged. */
-        byte[] part(Selection selection, Sight sight, String page, long made, int bytesMax) throws IOException;
+        byte[] part(EvidenceSelection selection, EvidenceRights rights, String page, long made, int bytesMax)
+                throws IOException;
     }
 
-    EvidenceFiles(Node node, Anchors anchors) {
+    EvidenceFiles(Node node, AnchorScheduler anchors) {
         NodeShards shards = node.shards();
         this.node = node;
         this.anchors = anchors;
@@ -55,8 +56,8 @@ public final class EvidenceFiles {
     }
 
     /** The file with as much as the caller may see. */
-    public byte[] make(Guard guard, Selection selection) throws IOException {
-        Sight sight = sight(guard.now(), selection);
+    public byte[] make(AccessGuard guard, EvidenceSelection selection) throws IOException {
+        EvidenceRights rights = visibility(guard.now(), selection);
         EvidencePage page = EvidencePage.current();
         String hash = page.hash().toString();
         long made = node.database().snapshot().timeMicros();
@@ -68,33 +69,33 @@ public final class EvidenceFiles {
                         - parts.stream().mapToInt(part -> part.length).sum();
                 parts.add(
                         holders == null
-                                ? local(0).part(selection, sight, hash, made, left)
+                                ? local(0).part(selection, rights, hash, made, left)
                                 : holders.service()
-                                        .call(shard, holder -> holder.part(selection, sight, hash, made, left)));
+                                        .call(shard, holder -> holder.part(selection, rights, hash, made, left)));
             }
         }
-        if (!sight.equals(sight(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), selection))) {
+        if (!rights.equals(visibility(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), selection))) {
             throw new ForbiddenException("your rights have changed while the file was made: ask again");
         }
         return page.around(parts);
     }
 
     /** An auditor who may not read the table gets the file without values. */
-    public static Sight sight(Caller caller, Selection selection) {
+    public static EvidenceRights visibility(Caller caller, EvidenceSelection selection) {
         if (!caller.mayAudit()) {
             caller.requireRead(selection.table());
         }
-        return new Sight(caller.mayRead(selection.table()), caller.mayAudit(), caller.id());
+        return new EvidenceRights(caller.mayRead(selection.table()), caller.mayAudit(), caller.id());
     }
 
     private PartWriter local(int shard) {
-        return (selection, sight, page, made, bytesMax) -> {
+        return (selection, rights, page, made, bytesMax) -> {
             awaitTurn();
             try {
                 Node ledger = node.ledger(shard);
-                List<Anchored> anchored = anchors.newest(shard);
+                List<AnchoredCheckpoint> anchored = anchors.newest(shard);
                 new LedgerProver(ledger, node.shards(), true).awaitEntries(selection.table());
-                return new EvidenceWriter(ledger, ledger::cosigned, selection, sight, bytesMax)
+                return new EvidenceWriter(ledger, ledger::cosigned, selection, rights, bytesMax)
                         .write(ledger.cosignedCheckpoint(), anchored, Hash.parse(page), made);
             } finally {
                 turn.release();

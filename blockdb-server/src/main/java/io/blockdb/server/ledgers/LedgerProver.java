@@ -18,7 +18,7 @@ import io.blockdb.service.Consistency;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
-import io.blockdb.shards.Ending;
+import io.blockdb.shards.OutcomeEntry;
 import io.blockdb.shards.Shards;
 import java.io.IOException;
 import java.util.Arrays;
@@ -108,9 +108,10 @@ final class LedgerProver implements Prover {
     private static boolean finishParts(Shards all, BlockDb db, TableName table) throws IOException {
         boolean any = false;
         for (OpenPart part : db.shard().open(db.snapshot())) {
-            Ending ending = part.keys().writtenTables().contains(table) ? all.decision(part.transaction()) : null;
-            if (ending != null) {
-                all.complete(part.transaction(), ending);
+            OutcomeEntry outcomeEntry =
+                    part.keys().writtenTables().contains(table) ? all.decision(part.transaction()) : null;
+            if (outcomeEntry != null) {
+                all.complete(part.transaction(), outcomeEntry);
                 any = true;
             }
         }

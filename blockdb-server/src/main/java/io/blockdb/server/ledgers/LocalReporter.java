@@ -5,7 +5,7 @@ import io.blockdb.db.Erasure;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.Stats;
 import io.blockdb.raft.calls.NotServedException;
-import io.blockdb.server.metrics.ReplicaFigures;
+import io.blockdb.server.metrics.ReplicaStats;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.service.Consistency;
@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Threading: any thread.
  */
-record LocalReporter(int shard, Node replica, Integrity integrity) implements Reporter {
+record LocalReporter(int shard, Node replica, IntegrityTracker integrity) implements Reporter {
     private static final long CATCH_UP_SECONDS = 5;
     private static final long PAGE_BYTES = 8 << 20;
 
@@ -32,7 +32,7 @@ record LocalReporter(int shard, Node replica, Integrity integrity) implements Re
     public Reporter.Condition condition() throws IOException {
         Stats stats = replica.stats();
         return new Reporter.Condition(
-                ReplicaFigures.of(shard, replica.nodeId(), stats), integrity.known(shard, stats.scrub()));
+                ReplicaStats.of(shard, replica.nodeId(), stats), integrity.known(shard, stats.scrub()));
     }
 
     /** The database, after it has caught up if it can. Reports also work without a majority. */

@@ -9,7 +9,7 @@ import io.blockdb.db.VerifyScope;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.SavedText;
 import io.blockdb.proof.VerifierKey;
-import io.blockdb.server.metrics.ReplicaFigures;
+import io.blockdb.server.metrics.ReplicaStats;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ interface Reporter {
     Indexes indexes() throws IOException;
 
     /** The statistics of a replica, and whether it was found intact. */
-    record Condition(ReplicaFigures figures, Integrity.Known integrity) {}
+    record Condition(ReplicaStats figures, IntegrityTracker.IntegrityStatus integrity) {}
 
     /** Some erasures, and whether more follow. */
     record Erasures(List<Erasure> page, boolean more) {}

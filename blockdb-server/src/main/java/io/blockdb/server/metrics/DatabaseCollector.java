@@ -53,7 +53,7 @@ final class DatabaseCollector implements MultiCollector {
 
     @Override
     public MetricSnapshots collect() {
-        Families families = new Families();
+        MetricFamilies families = new MetricFamilies();
         NodeShards shards = node.shards();
         Stats stats = shards == null ? oneLedger(families) : allShards(families, shards);
         node(families, stats);
@@ -70,16 +70,16 @@ final class DatabaseCollector implements MultiCollector {
         return families.snapshots();
     }
 
-    private @Nullable Stats oneLedger(Families families) {
+    private @Nullable Stats oneLedger(MetricFamilies families) {
         Stats stats = stats(node);
         replica(families, node, stats);
         return stats;
     }
 
     /** Returns the total of this member's replicas; null: shard 0 is not open. No other member is asked. */
-    private @Nullable Stats allShards(Families families, NodeShards shards) {
+    private @Nullable Stats allShards(MetricFamilies families, NodeShards shards) {
         Stats first = stats(node);
-        List<ReplicaFigures> held = new ArrayList<>();
+        List<ReplicaStats> held = new ArrayList<>();
         for (ShardStatus status : ShardStatus.recent(shards)) {
             Node replica = shards.node(status.shard());
             Stats stats = status.shard() == 0 ? first : stats(replica);
@@ -89,13 +89,13 @@ final class DatabaseCollector implements MultiCollector {
                 openParts(families, replica);
             });
             if (stats != null) {
-                held.add(ReplicaFigures.of(status.shard(), node.nodeId(), stats));
+                held.add(ReplicaStats.of(status.shard(), node.nodeId(), stats));
             }
         }
-        return first == null ? null : ReplicaFigures.total(node.nodeId(), first, held);
+        return first == null ? null : ReplicaStats.total(node.nodeId(), first, held);
     }
 
-    private static void replica(Families families, Node replica, @Nullable Stats stats) {
+    private static void replica(MetricFamilies families, Node replica, @Nullable Stats stats) {
         cluster(families, replica.clusterRole());
         if (stats != null) {
             ledger(families, stats);
@@ -104,7 +104,7 @@ final class DatabaseCollector implements MultiCollector {
         }
     }
 
-    private void shard(Families families, ShardStatus status) {
+    private void shard(MetricFamilies families, ShardStatus status) {
         families.gauge(
                         "blockdb_shard_has_leader",
                         "1 if this member reaches a leader of the shard.",
@@ -120,7 +120,7 @@ final class DatabaseCollector implements MultiCollector {
         }
     }
 
-    private static void openParts(Families families, Node replica) {
+    private static void openParts(MetricFamilies families, Node replica) {
         try {
             BlockDb db = replica.database();
             List<OpenPart> open = db.shard().open(db.snapshot());
@@ -151,7 +151,7 @@ final class DatabaseCollector implements MultiCollector {
         }
     }
 
-    private void node(Families families, @Nullable Stats stats) {
+    private void node(MetricFamilies families, @Nullable Stats stats) {
         NodeStatus.State state = node.status().state();
         Map<String, Boolean> states = new LinkedHashMap<>();
         for (NodeStatus.State each : NodeStatus.State.values()) {
@@ -170,7 +170,7 @@ final class DatabaseCollector implements MultiCollector {
                 .gauges("blockdb_warning", "1 for each warning in /health.", "name", warnings.active(stats), text -> 1);
     }
 
-    private void health(Families families, ClusterHealth health) {
+    private void health(MetricFamilies families, ClusterHealth health) {
         families.gauge(
                         "blockdb_cluster_problems",
                         "How many problems /cluster/health lists.",
@@ -201,7 +201,7 @@ final class DatabaseCollector implements MultiCollector {
         });
     }
 
-    private static void cluster(Families families, @Nullable ClusterRole role) {
+    private static void cluster(MetricFamilies families, @Nullable ClusterRole role) {
         if (role != null) {
             families.counter(
                             "blockdb_cluster_watchdog_reconnects",
@@ -222,7 +222,7 @@ final class DatabaseCollector implements MultiCollector {
         }
     }
 
-    private void stages(Families families) {
+    private void stages(MetricFamilies families) {
         Map<Labels, Timings.Histogram> stages = new LinkedHashMap<>();
         for (Timings.Stage stage : new Timings.Stage[] {
             Timings.Stage.QUEUE,
@@ -258,7 +258,7 @@ final class DatabaseCollector implements MultiCollector {
                 Map.of(Labels.EMPTY, timings.of(Timings.Stage.COMPACTION)));
     }
 
-    private void transactions(Families families) {
+    private void transactions(MetricFamilies families) {
         TransactionCounts counts;
         try {
             counts = node.database().transactions().counts();
@@ -286,7 +286,7 @@ final class DatabaseCollector implements MultiCollector {
                         counts.lockTimeouts());
     }
 
-    private static void server(Families families, Stats stats) {
+    private static void server(MetricFamilies families, Stats stats) {
         Clocks clocks = Clocks.now(stats.headTimestamp());
         families.gauge(
                         "blockdb_clock_jump_seconds",
@@ -295,7 +295,7 @@ final class DatabaseCollector implements MultiCollector {
                 .gauge("blockdb_tables", "Tables that were created.", stats.tables());
     }
 
-    private static void ledger(Families families, Stats stats) {
+    private static void ledger(MetricFamilies families, Stats stats) {
         families.gauge("blockdb_ledger_blocks", "Blocks in the ledger.", stats.blocks())
                 .gauge("blockdb_ledger_entries", "Entries in the ledger.", stats.entries())
                 .gauge("blockdb_ledger_synced_blocks", "Blocks that are known to be on disk.", stats.syncedBlocks())
@@ -332,7 +332,7 @@ final class DatabaseCollector implements MultiCollector {
 
     private static long signedAt(Stats stats) {
         try {
-            Long micros = SignedAt.micros(stats);
+            Long micros = LastCheckpointTime.micros(stats);
             return micros == null ? 0 : micros;
         } catch (IOException e) {
             LOG.debug("The time of the newest checkpoint is unknown: {}", e.toString());
@@ -340,7 +340,7 @@ final class DatabaseCollector implements MultiCollector {
         }
     }
 
-    private static void disk(Families families, DiskUse disk) {
+    private static void disk(MetricFamilies families, DiskUse disk) {
         Map<String, Long> parts = new TreeMap<>();
         long values = Math.max(0, disk.values());
         parts.put("ledger_values", values);
@@ -356,7 +356,7 @@ final class DatabaseCollector implements MultiCollector {
                 Long::doubleValue);
     }
 
-    private static void room(Families families, DiskUse disk) {
+    private static void room(MetricFamilies families, DiskUse disk) {
         families.gauge("blockdb_disk_free_bytes", "Free space in the file system.", disk.free())
                 .gauge(
                         "blockdb_disk_writable_bytes",
@@ -372,7 +372,7 @@ final class DatabaseCollector implements MultiCollector {
                         disk.secondsLeft() < 0 ? Double.POSITIVE_INFINITY : (double) disk.secondsLeft());
     }
 
-    private static void index(Families families, Stats stats) {
+    private static void index(MetricFamilies families, Stats stats) {
         Map<String, Integer> levels = new LinkedHashMap<>();
         for (int level = 0; level < stats.sstablesPerLevel().size(); level++) {
             levels.put(Integer.toString(level), stats.sstablesPerLevel().get(level));
@@ -398,7 +398,7 @@ final class DatabaseCollector implements MultiCollector {
                         stats.stallMicros() / MICROS_PER_SECOND);
     }
 
-    private static void cache(Families families, PageCacheUse cache) {
+    private static void cache(MetricFamilies families, PageCacheUse cache) {
         families.counter("blockdb_page_cache_hits", "Pages of SSTables found in memory.", cache.hits())
                 .counter("blockdb_page_cache_misses", "Pages of SSTables read from files.", cache.misses())
                 .gauge("blockdb_page_cache_bytes", "Memory used by cached pages of SSTables.", cache.bytes())

@@ -56,7 +56,7 @@ public final class Metrics implements AutoCloseable {
     public Metrics(Node node, Timings timings, Warnings warnings, String version) {
         this.node = node;
         this.timings = timings;
-        registry.config().meterFilter(new PlainNames());
+        registry.config().meterFilter(new PrometheusNameFilter());
         PrometheusRegistry prometheus = registry.getPrometheusRegistry();
         prometheus.register(new DatabaseCollector(node, timings, warnings));
         Info.builder()

@@ -30,7 +30,7 @@ final class RequestMetrics {
                 .labelNames("route", "method", "status")
                 .classicOnly()
                 .withoutExemplars()
-                .classicUpperBounds(Families.bounds().stream()
+                .classicUpperBounds(MetricFamilies.bounds().stream()
                         .mapToDouble(Double::doubleValue)
                         .toArray())
                 .register(registry);

@@ -21,15 +21,15 @@ public final class RequestLimits {
             new Semaphore((int) Math.max(2, Runtime.getRuntime().maxMemory() / BYTES_OF_A_TURN));
     private final int most;
     private final Semaphore places;
-    private final AddressCounts requests;
-    private final AddressCounts watchers;
+    private final PerAddressLimiter requests;
+    private final PerAddressLimiter watchers;
 
     /** No requests so far. */
     public RequestLimits(ServerConfig.Limits limits) {
         this.most = limits.requestsInFlight();
         this.places = new Semaphore(most);
-        this.requests = new AddressCounts(limits.requestsPerAddress());
-        this.watchers = new AddressCounts(limits.watchersPerAddress());
+        this.requests = new PerAddressLimiter(limits.requestsPerAddress());
+        this.watchers = new PerAddressLimiter(limits.watchersPerAddress());
     }
 
     /**

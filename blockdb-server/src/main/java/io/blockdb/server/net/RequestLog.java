@@ -1,7 +1,7 @@
 package io.blockdb.server.net;
 
 import io.blockdb.server.metrics.Metrics;
-import io.blockdb.server.security.RequestFacts;
+import io.blockdb.server.security.RequestMetadata;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.ThreadLocalRandom;
@@ -40,7 +40,7 @@ public final class RequestLog {
      * @param bytes the length of the response's body
      * @param stream whether it may stay open for a long time without being slow
      */
-    public record Ended(String route, String method, int status, long nanos, long bytes, boolean stream) {}
+    public record CompletedRequest(String route, String method, int status, long nanos, long bytes, boolean stream) {}
 
     /** @param slow the duration from which a request is slow; zero if none is */
     RequestLog(Metrics metrics, Duration slow) {
@@ -64,7 +64,7 @@ public final class RequestLog {
     }
 
     /** @param facts is called only if a line is written */
-    public void record(Ended request, Supplier<RequestFacts> facts) {
+    public void record(CompletedRequest request, Supplier<RequestMetadata> facts) {
         metrics.observe(request.route, request.method, request.status, request.nanos, request.bytes);
         // Without a route, the time was spent waiting for the client.
         if (request.nanos >= slowNanos && !request.route.isEmpty() && !request.stream) {
@@ -75,12 +75,12 @@ public final class RequestLog {
         }
     }
 
-    private static String line(Ended request, RequestFacts facts) {
+    private static String line(CompletedRequest request, RequestMetadata facts) {
         return String.format(
                 Locale.ROOT,
                 "%s %s %d %.1f ms %d bytes, request %s from %s",
-                Shown.text(facts.method()),
-                Shown.text(facts.path()),
+                InputSanitizer.text(facts.method()),
+                InputSanitizer.text(facts.path()),
                 request.status,
                 request.nanos / NANOS_PER_MILLI,
                 request.bytes,

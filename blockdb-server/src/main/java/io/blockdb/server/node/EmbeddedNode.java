@@ -12,22 +12,22 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A database that only this process writes. After a failed write, {@link Keeper} opens it again. While the disk is nearly full,
- * {@link DiskWatch} refuses writes.
+ * A database that only this process writes. After a failed write, {@link DatabaseSupervisor} opens it again. While the disk is nearly full,
+ * {@link DiskSpaceMonitor} refuses writes.
  *
  * <p>Threading: any thread.
  */
 public final class EmbeddedNode extends LocalNode {
     private static final CompletableFuture<Void> CURRENT = CompletableFuture.completedFuture(null);
 
-    private final Keeper keeper;
+    private final DatabaseSupervisor supervisor;
     private final String nodeId;
     private final String address;
     private final String ledgerName;
 
     private EmbeddedNode(Path directory, Options options, String nodeId, String address, long watermark) {
-        super(new DiskWatch(options.environment().fileSystem(), directory, watermark));
-        this.keeper = new Keeper(directory, options);
+        super(new DiskSpaceMonitor(options.environment().fileSystem(), directory, watermark));
+        this.supervisor = new DatabaseSupervisor(directory, options);
         this.nodeId = nodeId;
         this.address = address;
         this.ledgerName = options.ledgerName();
@@ -45,7 +45,7 @@ public final class EmbeddedNode extends LocalNode {
      */
     public static EmbeddedNode start(Path directory, Options options, String nodeId, String address, long watermark) {
         EmbeddedNode node = new EmbeddedNode(directory, options, nodeId, address, watermark);
-        node.keeper.start();
+        node.supervisor.start();
         return node;
     }
 
@@ -68,22 +68,22 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     public void awaitOpen() throws IOException {
-        keeper.awaitOpen();
+        supervisor.awaitOpen();
     }
 
     @Override
     public CompletableFuture<?> opened() {
-        return keeper.opened();
+        return supervisor.opened();
     }
 
     @Override
     public BlockDb database() throws UnavailableException {
-        BlockDb held = keeper.held();
-        if (keeper.isStopped()) {
+        BlockDb held = supervisor.currentDatabase();
+        if (supervisor.isStopped()) {
             throw new UnavailableException("the server is stopping");
         }
         if (held == null) {
-            throw new UnavailableException(keeper.trouble());
+            throw new UnavailableException(supervisor.failureReason());
         }
         return held;
     }
@@ -91,8 +91,8 @@ public final class EmbeddedNode extends LocalNode {
     /** Tells a refused writer why the database is read-only. */
     @Override
     Throwable failed(Throwable failure) {
-        keeper.look();
-        String trouble = keeper.trouble();
+        supervisor.reopenIfFailed();
+        String trouble = supervisor.failureReason();
         return failure instanceof ReadOnlyException && !trouble.isEmpty()
                 ? new ReadOnlyException(trouble, failure)
                 : failure;
@@ -101,7 +101,7 @@ public final class EmbeddedNode extends LocalNode {
     /** The database was closed before the write began, so nothing was written. */
     @Override
     UnavailableException closed(BlockDb taken, IllegalStateException failure) {
-        if (keeper.held() == taken && !keeper.isStopped()) {
+        if (supervisor.currentDatabase() == taken && !supervisor.isStopped()) {
             throw failure;
         }
         return new UnavailableException("the database is being opened again: ask again");
@@ -109,21 +109,21 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     public String ledgerId() {
-        return keeper.ledgerId();
+        return supervisor.ledgerId();
     }
 
     @Override
     public long openings() {
-        return keeper.openings();
+        return supervisor.openings();
     }
 
     @Override
     public NodeStatus status() {
-        if (keeper.isStopped()) {
+        if (supervisor.isStopped()) {
             return new NodeStatus(NodeStatus.State.STOPPED, "the server is stopping");
         }
-        BlockDb held = keeper.held();
-        String trouble = keeper.trouble();
+        BlockDb held = supervisor.currentDatabase();
+        String trouble = supervisor.failureReason();
         if (held == null) {
             return new NodeStatus(NodeStatus.State.STARTING, trouble);
         }
@@ -140,7 +140,7 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     public ClusterStatus cluster() {
-        BlockDb held = keeper.isStopped() ? null : keeper.held();
+        BlockDb held = supervisor.isStopped() ? null : supervisor.currentDatabase();
         LedgerPoint head = held == null ? null : held.engine().head();
         long height = head == null ? 0 : head.blocks() - 1;
         String headHash = head == null ? "" : head.lastHash().toString();
@@ -194,6 +194,6 @@ public final class EmbeddedNode extends LocalNode {
 
     @Override
     public void close() throws IOException {
-        keeper.close();
+        supervisor.close();
     }
 }

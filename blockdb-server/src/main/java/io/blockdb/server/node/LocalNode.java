@@ -19,13 +19,13 @@ abstract class LocalNode implements Node {
     /** The engine refuses writes of a usual size when it may write fewer bytes than this. */
     private static final long WRITABLE_MIN = 64 << 10;
 
-    private final DiskWatch disk;
+    private final DiskSpaceMonitor disk;
 
-    LocalNode(DiskWatch disk) {
+    LocalNode(DiskSpaceMonitor disk) {
         this.disk = disk;
     }
 
-    final DiskWatch disk() {
+    final DiskSpaceMonitor disk() {
         return disk;
     }
 

@@ -4,7 +4,7 @@ import io.blockdb.db.Options;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.RaftMember;
-import io.blockdb.raft.Replicas;
+import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.NotServedException;
 import io.blockdb.server.config.ServerConfig;
@@ -45,7 +45,7 @@ public final class MemberNode extends ReplicaNode {
     private MemberNode(ServerConfig config, Options options) {
         super(
                 config,
-                new DiskWatch(
+                new DiskSpaceMonitor(
                         options.environment().fileSystem(),
                         config.database().dataDir(),
                         config.database().diskWatermark()),
@@ -151,7 +151,9 @@ public final class MemberNode extends ReplicaNode {
     public String unready() {
         try {
             RaftMember held = member();
-            return shards == null ? held.unready() : shards.all().replicas().unready();
+            return shards == null
+                    ? held.notReadyReason()
+                    : shards.all().replicas().notReadyReason();
         } catch (IOException e) {
             return String.valueOf(e.getMessage());
         }
@@ -160,18 +162,18 @@ public final class MemberNode extends ReplicaNode {
     @Override
     public ClusterHealth clusterHealth(boolean fresh) {
         RaftMember held = member;
-        Replicas replicas = shards == null ? null : shards.running();
+        ShardedMember replicas = shards == null ? null : shards.running();
         if (held == null || stopped) {
             return new ClusterHealth(List.of(new ClusterHealth.Problem(0, nodeId(), status().cause())), false, 0);
         }
         if (replicas != null) {
-            return HealthSurvey.of(
-                    fresh ? replicas.census() : replicas.lastCensus(),
+            return ClusterHealthBuilder.of(
+                    fresh ? replicas.topology() : replicas.lastTopology(),
                     replicas.count(),
                     config.cluster().replicationFactor());
         }
         List<MemberStatus> recent = held.recentMembers();
-        return HealthSurvey.of(fresh || recent.isEmpty() ? held.members() : recent);
+        return ClusterHealthBuilder.of(fresh || recent.isEmpty() ? held.members() : recent);
     }
 
     @Override

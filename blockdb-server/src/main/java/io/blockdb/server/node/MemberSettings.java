@@ -2,7 +2,7 @@ package io.blockdb.server.node;
 
 import io.blockdb.db.Options;
 import io.blockdb.raft.MemberConfig;
-import io.blockdb.raft.MemberTimes;
+import io.blockdb.raft.MemberTimeouts;
 import io.blockdb.raft.calls.ClusterSecret;
 import io.blockdb.raft.calls.MemberCertificate;
 import io.blockdb.server.config.Peer;
@@ -46,7 +46,7 @@ final class MemberSettings {
                 host + ":" + server.port(),
                 peers.stream().map(peer -> peer.host() + ":" + peer.raftPort()).toList(),
                 join != null,
-                new MemberTimes(
+                new MemberTimeouts(
                         cluster.heartbeatInterval(),
                         cluster.electionTimeout(),
                         cluster.maxClockSkew(),

@@ -44,7 +44,7 @@ public interface Node extends Replica, AutoCloseable {
     @Override
     BlockDb database() throws UnavailableException;
 
-    /** All keys of the cluster, without a check of rights. Faces get it from {@code security.Gate}. */
+    /** All keys of the cluster, without a check of rights. Faces get it from {@code security.CallerAuthenticator}. */
     default HostedStore store() {
         NodeShards shards = shards();
         return shards == null ? new LocalStore(this) : shards.store();
@@ -65,7 +65,7 @@ public interface Node extends Replica, AutoCloseable {
      *
      * @param erasure the result of {@link #erase}
      */
-    default List<ErasedOn> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+    default List<MemberErasureStatus> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
         return List.of();
     }
 

@@ -4,10 +4,10 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.Principals;
 import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.RaftMember;
-import io.blockdb.raft.Replicas;
 import io.blockdb.raft.ShardService;
 import io.blockdb.raft.ShardSettings;
-import io.blockdb.raft.placement.Census;
+import io.blockdb.raft.ShardedMember;
+import io.blockdb.raft.placement.ClusterTopology;
 import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.shards.ShardedStore;
@@ -44,7 +44,7 @@ public final class NodeShards {
      * @param <T> the interface
      */
     @FunctionalInterface
-    public interface Offered<T> {
+    public interface ServiceLocator<T> {
         /** @throws UnavailableException if this member does not serve now */
         ShardService<T> service() throws UnavailableException;
     }
@@ -55,7 +55,7 @@ public final class NodeShards {
 
     RaftMember start(MemberConfig settings) throws IOException {
         ServerConfig.Cluster cluster = member.config.cluster();
-        Replicas replicas = new Replicas(
+        ShardedMember replicas = new ShardedMember(
                 settings, new ShardSettings(count(), cluster.replicationFactor(), cluster.moveBytesPerSecond()));
         RaftMember first = replicas.start();
         created.complete(new Shards(replicas, settings));
@@ -66,7 +66,7 @@ public final class NodeShards {
     void awaitAll(Consumer<String> waitingFor) {
         long begin = System.nanoTime();
         while (!member.isStopped() && System.nanoTime() - begin < START_NANOS) {
-            String problem = problem(created.join().replicas().census());
+            String problem = problem(created.join().replicas().topology());
             if (problem.isEmpty()) {
                 return;
             }
@@ -77,27 +77,27 @@ public final class NodeShards {
 
     /** What is wrong with a shard or with a replica of this member; empty if nothing is. */
     String problem() {
-        Census census = created.join().replicas().lastCensus();
-        String problem = problem(census);
+        ClusterTopology topology = created.join().replicas().lastTopology();
+        String problem = problem(topology);
         int wanted = Math.min(
-                member.config.cluster().replicationFactor(), census.members().size());
+                member.config.cluster().replicationFactor(), topology.members().size());
         for (int shard = 1; shard < count() && problem.isEmpty(); shard++) {
-            if (census.voters(shard).size() < wanted) {
-                problem = "shard " + shard + " has " + census.voters(shard).size() + " of " + wanted
+            if (topology.voters(shard).size() < wanted) {
+                problem = "shard " + shard + " has " + topology.voters(shard).size() + " of " + wanted
                         + " replicas: see 'cluster balance --plan'";
             }
         }
         return problem;
     }
 
-    private String problem(Census census) {
+    private String problem(ClusterTopology topology) {
         for (int shard = 1; shard < count(); shard++) {
-            if (census.leader(shard) == null || census.of(shard).stream().noneMatch(ReplicaStatus::serves)) {
+            if (topology.leader(shard) == null || topology.of(shard).stream().noneMatch(ReplicaStatus::serves)) {
                 return "shard " + shard + " has no leader with a majority now";
             }
-            boolean votes = census.voters(shard).stream()
+            boolean votes = topology.voters(shard).stream()
                     .anyMatch(voter -> voter.nodeId().equals(member.nodeId()));
-            for (ReplicaStatus replica : census.of(shard)) {
+            for (ReplicaStatus replica : topology.of(shard)) {
                 if (votes && replica.nodeId().equals(member.nodeId()) && !replica.serves()) {
                     return "shard " + shard + " on this member: " + replica.problem();
                 }
@@ -108,7 +108,7 @@ public final class NodeShards {
 
     /** The replicas, also while this member waits for a majority or was removed. Null unless they are open. */
     @Nullable
-    Replicas running() {
+    ShardedMember running() {
         return created.isDone() && !member.isStopped() ? created.join().replicas() : null;
     }
 
@@ -134,13 +134,13 @@ public final class NodeShards {
     /** The member that leads a ledger; empty if that is not known. */
     String leaderOf(String ledger) {
         try {
-            Replicas replicas = all().replicas();
+            ShardedMember replicas = all().replicas();
             int shard = store.ledgers().indexOf(ledger);
             RaftMember held = replicas.held(shard);
             if (held != null) {
                 return held.leaderId();
             }
-            ReplicaStatus leader = replicas.lastCensus().leader(shard);
+            ReplicaStatus leader = replicas.lastTopology().leader(shard);
             return leader == null ? "" : leader.nodeId();
         } catch (IOException e) {
             return "";
@@ -161,11 +161,11 @@ public final class NodeShards {
     }
 
     /**
-     * As {@link Replicas#offer}.
+     * As {@link ShardedMember#offer}.
      *
      * @param implementation makes the implementation for one call, from the number of a shard that this member holds
      */
-    public <T> Offered<T> offer(Class<T> type, Duration patience, IntFunction<T> implementation) {
+    public <T> ServiceLocator<T> offer(Class<T> type, Duration patience, IntFunction<T> implementation) {
         CompletableFuture<ShardService<T>> offered = created.thenApply(
                 shards -> shards.replicas().offer(type, patience, (shard, replica) -> implementation.apply(shard)));
         return () -> {
@@ -199,11 +199,11 @@ public final class NodeShards {
 
         /** A copy that waits for its deletion is in no group, and gets no erasure. */
         @Override
-        public List<ErasedOn> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
-            List<ErasedOn> all = new ArrayList<>(super.awaitErased(erasure, patience));
-            for (ReplicaStatus copy : created.join().replicas().lastCensus().of(shard)) {
+        public List<MemberErasureStatus> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+            List<MemberErasureStatus> all = new ArrayList<>(super.awaitErased(erasure, patience));
+            for (ReplicaStatus copy : created.join().replicas().lastTopology().of(shard)) {
                 if (all.stream().noneMatch(known -> known.id().equals(copy.nodeId()))) {
-                    all.add(new ErasedOn(copy.nodeId(), true, false, false));
+                    all.add(new MemberErasureStatus(copy.nodeId(), true, false, false));
                 }
             }
             return all;

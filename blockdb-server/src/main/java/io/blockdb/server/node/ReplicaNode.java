@@ -30,7 +30,7 @@ abstract class ReplicaNode extends LocalNode {
     final ServerConfig config;
     final LongSupplier micros;
 
-    ReplicaNode(ServerConfig config, DiskWatch disk, LongSupplier micros) {
+    ReplicaNode(ServerConfig config, DiskSpaceMonitor disk, LongSupplier micros) {
         super(disk);
         this.config = config;
         this.micros = micros;
@@ -66,9 +66,10 @@ abstract class ReplicaNode extends LocalNode {
     }
 
     @Override
-    public List<ErasedOn> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+    public List<MemberErasureStatus> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
         return member().awaitErased(erasure, patience).stream()
-                .map(each -> new ErasedOn(each.nodeId(), each.reachable(), each.overwritten(), each.purged()))
+                .map(each ->
+                        new MemberErasureStatus(each.nodeId(), each.reachable(), each.overwritten(), each.purged()))
                 .toList();
     }
 

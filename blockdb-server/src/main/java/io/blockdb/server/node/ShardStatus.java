@@ -2,10 +2,10 @@ package io.blockdb.server.node;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.blockdb.proof.ShardLayout;
-import io.blockdb.raft.Replicas;
+import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.Voter;
-import io.blockdb.raft.placement.Census;
-import io.blockdb.raft.placement.Move;
+import io.blockdb.raft.placement.ClusterTopology;
+import io.blockdb.raft.placement.RebalanceMove;
 import io.blockdb.raft.placement.ReplicaStatus;
 import java.io.IOException;
 import java.util.Comparator;
@@ -50,29 +50,29 @@ public record ShardStatus(
 
     /** Asks all servers, which takes up to a second. The list is empty while this server starts or stops. */
     public static List<ShardStatus> ask(NodeShards shards) {
-        return all(shards, Replicas::census);
+        return all(shards, ShardedMember::topology);
     }
 
     /** As {@link #ask}, at once and about a second old. */
     public static List<ShardStatus> recent(NodeShards shards) {
-        return all(shards, Replicas::lastCensus);
+        return all(shards, ShardedMember::lastTopology);
     }
 
-    private static List<ShardStatus> all(NodeShards shards, Function<Replicas, Census> source) {
-        Replicas replicas = shards.running();
+    private static List<ShardStatus> all(NodeShards shards, Function<ShardedMember, ClusterTopology> source) {
+        ShardedMember replicas = shards.running();
         if (replicas == null) {
             return List.of();
         }
-        Census census = source.apply(replicas);
+        ClusterTopology topology = source.apply(replicas);
         ShardLayout layout = layout(replicas);
-        List<Move> plan = layout == null ? List.of() : census.plan(layout);
+        List<RebalanceMove> plan = layout == null ? List.of() : topology.plan(layout);
         return IntStream.range(0, shards.count())
                 .mapToObj(shard ->
-                        of(shard, layout == null ? "" : layout.ledger(shard).toString(), census, plan))
+                        of(shard, layout == null ? "" : layout.ledger(shard).toString(), topology, plan))
                 .toList();
     }
 
-    private static @Nullable ShardLayout layout(Replicas replicas) {
+    private static @Nullable ShardLayout layout(ShardedMember replicas) {
         try {
             return replicas.layout();
         } catch (IOException | IllegalStateException e) {
@@ -80,12 +80,12 @@ public record ShardStatus(
         }
     }
 
-    static ShardStatus of(int shard, String ledgerId, Census census, List<Move> plan) {
-        ReplicaStatus leader = census.leader(shard);
-        List<String> voters = census.voters(shard).stream().map(Voter::nodeId).toList();
+    static ShardStatus of(int shard, String ledgerId, ClusterTopology topology, List<RebalanceMove> plan) {
+        ReplicaStatus leader = topology.leader(shard);
+        List<String> voters = topology.voters(shard).stream().map(Voter::nodeId).toList();
         Map<String, Replica> replicas = new TreeMap<>();
         voters.forEach(id -> replicas.put(id, new Replica(id, "Unreachable", true, 0, "", "it does not answer")));
-        for (ReplicaStatus each : census.of(shard)) {
+        for (ReplicaStatus each : topology.of(shard)) {
             String id = each.nodeId();
             replicas.put(
                     id,
@@ -97,7 +97,7 @@ public record ShardStatus(
                             each.headHash(),
                             each.problem()));
         }
-        Optional<ReplicaStatus> longest = census.of(shard).stream()
+        Optional<ReplicaStatus> longest = topology.of(shard).stream()
                 .max(Comparator.comparingLong(ReplicaStatus::blocks).thenComparing(ReplicaStatus::serves));
         return new ShardStatus(
                 shard,

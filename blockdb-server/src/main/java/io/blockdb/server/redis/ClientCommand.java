@@ -8,8 +8,8 @@ import java.util.Locale;
 final class ClientCommand {
     private ClientCommand() {}
 
-    static void run(Session session, Request request, Reply reply) {
-        Client client = session.client();
+    static void run(RedisSession session, RedisRequest request, RedisReply reply) {
+        RedisClientState client = session.client();
         String subcommand = request.shown(1).toLowerCase(Locale.ROOT);
         int size = request.size();
         if (subcommand.equals("setname") && size == 3) {
@@ -37,15 +37,15 @@ final class ClientCommand {
     }
 
     /** The refusal of an unknown subcommand. */
-    static CommandException unknown(Request request) {
+    static CommandException unknown(RedisRequest request) {
         return new CommandException("ERR unknown subcommand or wrong number of arguments for '"
                 + request.shown(1) + "'. Try "
                 + request.name().toUpperCase(Locale.ROOT) + " HELP.");
     }
 
     /** The caller's own connection only, because the addresses of others are nobody's business. */
-    private static String description(Session session, Reply reply) {
-        Client client = session.client();
+    private static String description(RedisSession session, RedisReply reply) {
+        RedisClientState client = session.client();
         return String.format(
                 Locale.ROOT,
                 "id=%d addr=%s name=%s age=%d db=%d sub=%d psub=%d resp=%d lib-name=%s lib-ver=%s",

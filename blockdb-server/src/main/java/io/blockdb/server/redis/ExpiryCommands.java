@@ -11,20 +11,23 @@ final class ExpiryCommands {
 
     private ExpiryCommands() {}
 
-    static List<Command> all() {
+    static List<RedisCommand> all() {
         return List.of(
-                Command.write("expire", -3, expire(1_000, true), "Lets a key expire after some seconds."),
-                Command.write("pexpire", -3, expire(1, true), "Lets a key expire after some milliseconds."),
-                Command.write("expireat", -3, expire(1_000, false), "Lets a key expire at a Unix time in seconds."),
-                Command.write("pexpireat", -3, expire(1, false), "Lets a key expire at a Unix time in milliseconds."),
-                Command.write("persist", 2, ExpiryCommands::persist, "Lets a key never expire."),
-                Command.read("ttl", 2, time(1_000, true), "Returns the seconds until a key expires."),
-                Command.read("pttl", 2, time(1, true), "Returns the milliseconds until a key expires."),
-                Command.read("expiretime", 2, time(1_000, false), "Returns when a key expires, in Unix seconds."),
-                Command.read("pexpiretime", 2, time(1, false), "Returns when a key expires, in Unix milliseconds."));
+                RedisCommand.write("expire", -3, expire(1_000, true), "Lets a key expire after some seconds."),
+                RedisCommand.write("pexpire", -3, expire(1, true), "Lets a key expire after some milliseconds."),
+                RedisCommand.write(
+                        "expireat", -3, expire(1_000, false), "Lets a key expire at a Unix time in seconds."),
+                RedisCommand.write(
+                        "pexpireat", -3, expire(1, false), "Lets a key expire at a Unix time in milliseconds."),
+                RedisCommand.write("persist", 2, ExpiryCommands::persist, "Lets a key never expire."),
+                RedisCommand.read("ttl", 2, time(1_000, true), "Returns the seconds until a key expires."),
+                RedisCommand.read("pttl", 2, time(1, true), "Returns the milliseconds until a key expires."),
+                RedisCommand.read("expiretime", 2, time(1_000, false), "Returns when a key expires, in Unix seconds."),
+                RedisCommand.read(
+                        "pexpiretime", 2, time(1, false), "Returns when a key expires, in Unix milliseconds."));
     }
 
-    private static Command.Data time(long unitMillis, boolean relative) {
+    private static RedisCommand.Data time(long unitMillis, boolean relative) {
         return (keys, request, reply) -> {
             Revision revision = keys.find(request.at(1));
             long expiry = Keyspace.expiryMillis(revision);
@@ -33,11 +36,11 @@ final class ExpiryCommands {
         };
     }
 
-    private static Command.Data expire(long unitMillis, boolean relative) {
+    private static RedisCommand.Data expire(long unitMillis, boolean relative) {
         return (keys, request, reply) -> expire(keys, request, reply, unitMillis, relative);
     }
 
-    private static void persist(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void persist(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         Revision revision = keys.find(request.at(1));
         byte[] value = Keyspace.value(revision);
         if (value == null || Keyspace.expiryMillis(revision) < 0) {
@@ -48,7 +51,7 @@ final class ExpiryCommands {
         reply.integer(1);
     }
 
-    private static void expire(Keyspace keys, Request request, Reply reply, long unitMillis, boolean relative)
+    private static void expire(Keyspace keys, RedisRequest request, RedisReply reply, long unitMillis, boolean relative)
             throws IOException {
         Condition condition = Condition.parse(request);
         long number = request.number(2);
@@ -69,7 +72,7 @@ final class ExpiryCommands {
 
     /** When {@code EXPIRE} changes a key. */
     private record Condition(boolean ifNever, boolean ifExpiring, boolean ifLater, boolean ifEarlier) {
-        static Condition parse(Request request) {
+        static Condition parse(RedisRequest request) {
             boolean nx = false;
             boolean xx = false;
             boolean gt = false;

@@ -7,12 +7,12 @@ import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.server.security.GuardedStore;
-import io.blockdb.service.At;
 import io.blockdb.service.Consistency;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -39,8 +39,8 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
     /** Libraries ask when they connect, and exporters every few seconds. So larger databases are not counted. */
     private static final int COUNTED_MAX = 100_000;
 
-    void run(Session session, Request request, Reply reply) throws IOException {
-        Services services = session.services();
+    void run(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {
+        RedisServices services = session.services();
         Node node = services.node();
         ClusterStatus cluster = node.cluster();
         Runtime runtime = Runtime.getRuntime();
@@ -106,18 +106,18 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
         return name + ":" + value + "\r\n";
     }
 
-    private static boolean isNamed(Request request, String section) {
+    private static boolean isNamed(RedisRequest request, String section) {
         return IntStream.range(1, request.size())
                 .anyMatch(
                         i -> Stream.of(section, "all", "default", "everything").anyMatch(name -> request.is(i, name)));
     }
 
     /** The databases that the client may read. The other sections are needed most when these cannot be read. */
-    private static String keyspace(Session session) {
+    private static String keyspace(RedisSession session) {
         StringBuilder text = new StringBuilder();
         try {
             GuardedStore store = session.client().store();
-            Moment moment = Task.await(store.read(At.NOW.consistency(Consistency.EVENTUAL, 0)));
+            Moment moment = Task.await(store.read(ReadPoint.NOW.consistency(Consistency.EVENTUAL, 0)));
             List<Moment.Table> tables = moment.tables(true);
             for (int number = 0; number < RedisTables.COUNT; number++) {
                 for (Moment.Table table : tables) {
@@ -139,7 +139,7 @@ record InfoCommand(String version, int port, int connectionsMax, IntSupplier con
         long keys = 0;
         long expiring = 0;
         double millisLeft = 0;
-        try (Entries each = moment.scan(Scan.of(RedisTables.of(number), KeyRange.all(), Detail.KEY))) {
+        try (ScanCursor each = moment.scan(StoreScan.of(RedisTables.of(number), KeyRange.all(), EntryDetail.KEY))) {
             while (keys <= COUNTED_MAX && each.next()) {
                 keys++;
                 if (each.expiresAt() != 0) {

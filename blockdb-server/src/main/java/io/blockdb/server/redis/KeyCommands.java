@@ -5,12 +5,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
-import io.blockdb.service.At;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.Arrays;
@@ -41,33 +41,37 @@ final class KeyCommands {
         this.pageEntriesMax = pageEntriesMax;
     }
 
-    List<Command> all() {
-        Command.Data delete = (keys, request, reply) -> reply.integer(delete(keys, request));
-        Command.Data type =
+    List<RedisCommand> all() {
+        RedisCommand.Data delete = (keys, request, reply) -> reply.integer(delete(keys, request));
+        RedisCommand.Data type =
                 (keys, request, reply) -> reply.status(keys.find(request.at(1)) == null ? "none" : "string");
         return List.of(
-                Command.write("del", -2, delete, "Deletes keys. Their history stays.")
+                RedisCommand.write("del", -2, delete, "Deletes keys. Their history stays.")
                         .keysTo(-1, 1),
-                Command.write("unlink", -2, delete, "Deletes keys. Their history stays.")
+                RedisCommand.write("unlink", -2, delete, "Deletes keys. Their history stays.")
                         .keysTo(-1, 1),
-                Command.write("rename", 3, rename(true), "Moves a value to another key.")
+                RedisCommand.write("rename", 3, rename(true), "Moves a value to another key.")
                         .keysTo(2, 1),
-                Command.write("renamenx", 3, rename(false), "Moves a value to an absent key.")
+                RedisCommand.write("renamenx", 3, rename(false), "Moves a value to an absent key.")
                         .keysTo(2, 1),
-                Command.write("copy", -3, KeyCommands::copy, "Copies a value to another key.")
+                RedisCommand.write("copy", -3, KeyCommands::copy, "Copies a value to another key.")
                         .keysTo(2, 1),
-                Command.read("exists", -2, KeyCommands::exists, "Counts the keys that exist.")
+                RedisCommand.read("exists", -2, KeyCommands::exists, "Counts the keys that exist.")
                         .keysTo(-1, 1),
-                Command.read("type", 2, type, "Returns the type of a key."),
-                Command.scan("keys", 2, KeyCommands::keys, "Lists the keys that match a pattern."),
-                Command.scan("scan", -2, this::scan, "Lists some keys, and where to continue."),
-                Command.scan("dbsize", 1, KeyCommands::count, "Counts all keys."),
-                Command.slow("blockdb.history", -2, this::history, "Lists the revisions of a key, with their authors.")
+                RedisCommand.read("type", 2, type, "Returns the type of a key."),
+                RedisCommand.scan("keys", 2, KeyCommands::keys, "Lists the keys that match a pattern."),
+                RedisCommand.scan("scan", -2, this::scan, "Lists some keys, and where to continue."),
+                RedisCommand.scan("dbsize", 1, KeyCommands::count, "Counts all keys."),
+                RedisCommand.slow(
+                                "blockdb.history",
+                                -2,
+                                this::history,
+                                "Lists the revisions of a key, with their authors.")
                         .keysTo(1, 1));
     }
 
     /** Deletes the keys of a request, and returns how many there were. */
-    static int delete(Keyspace keys, Request request) throws IOException {
+    static int delete(Keyspace keys, RedisRequest request) throws IOException {
         int deleted = 0;
         for (byte[] key : request.from(1)) {
             deleted += keys.delete(key) ? 1 : 0;
@@ -75,7 +79,7 @@ final class KeyCommands {
         return deleted;
     }
 
-    private static void exists(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void exists(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         int there = 0;
         for (byte[] key : request.from(1)) {
             there += keys.find(key) != null ? 1 : 0;
@@ -83,7 +87,7 @@ final class KeyCommands {
         reply.integer(there);
     }
 
-    private static Command.Data rename(boolean replaces) {
+    private static RedisCommand.Data rename(boolean replaces) {
         return (keys, request, reply) -> {
             Revision source = keys.find(request.at(1));
             if (source == null) {
@@ -110,7 +114,7 @@ final class KeyCommands {
     }
 
     /** The table that a {@code COPY} writes to, if its words are valid. */
-    static TableName target(Request copy, TableName selected) {
+    static TableName target(RedisRequest copy, TableName selected) {
         TableName target = selected;
         for (int i = 3; i + 1 < copy.size(); i++) {
             target = copy.is(i, "DB") ? RedisTables.named(copy, i + 1, target) : target;
@@ -118,7 +122,7 @@ final class KeyCommands {
         return target;
     }
 
-    private static void copy(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void copy(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         boolean replaces = false;
         TableName target = keys.table();
         for (int i = 3; i < request.size(); i++) {
@@ -138,12 +142,12 @@ final class KeyCommands {
         reply.integer(source != null && copy(source, keys, request.at(2), replaces) ? 1 : 0);
     }
 
-    private static void keys(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void keys(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         Glob pattern = new Glob(request.at(1));
         IntConsumer goingOn = steps -> keys.terms().deadline().run();
         int begin = reply.size();
         int count = 0;
-        try (Entries each = keys.keys(KeyRange.prefix(pattern.prefix()), Scan.MANY)) {
+        try (ScanCursor each = keys.keys(KeyRange.prefix(pattern.prefix()), StoreScan.MANY)) {
             while (each.next()) {
                 byte[] key = each.key();
                 if (pattern.matches(key, goingOn)) {
@@ -156,11 +160,11 @@ final class KeyCommands {
         reply.insert(begin, () -> reply.array(found));
     }
 
-    private static void count(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void count(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         long count = 0;
-        try (Entries each = keys.keys(KeyRange.all(), Scan.MANY)) {
+        try (ScanCursor each = keys.keys(KeyRange.all(), StoreScan.MANY)) {
             while (each.next()) {
-                if (++count % Scan.MANY == 0) {
+                if (++count % StoreScan.MANY == 0) {
                     keys.terms().deadline().run();
                 }
             }
@@ -168,8 +172,8 @@ final class KeyCommands {
         reply.integer(count);
     }
 
-    private void scan(Keyspace keys, Request request, Reply reply) throws IOException {
-        long cursor = Request.number(request.at(1), INVALID_CURSOR);
+    private void scan(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
+        long cursor = RedisRequest.number(request.at(1), INVALID_CURSOR);
         byte[] match = {'*'};
         long wanted = SCANNED;
         boolean strings = true;
@@ -194,12 +198,12 @@ final class KeyCommands {
         KeyRange range = KeyRange.prefix(pattern.prefix());
         HostedStore store = keys.terms().store();
         if (cursor != 0) {
-            range = KeyRange.between(behind(cursor, keys.table(), store), range.to());
+            range = KeyRange.between(keyAfter(cursor, keys.table(), store), range.to());
         }
         int begin = reply.size();
         int count = 0;
         long next = 0;
-        try (Entries each = keys.keys(range, (int) wanted)) {
+        try (ScanCursor each = keys.keys(range, (int) wanted)) {
             for (int visited = 1; next == 0 && each.next(); visited++) {
                 byte[] key = each.key();
                 if (pattern.matches(key, steps -> keys.terms().deadline().run()) && strings) {
@@ -217,7 +221,7 @@ final class KeyCommands {
     }
 
     /** The smallest key behind the one at which a scan has ended. The ledger knows that key for good. */
-    private static byte[] behind(long cursor, TableName table, HostedStore store) throws IOException {
+    private static byte[] keyAfter(long cursor, TableName table, HostedStore store) throws IOException {
         long sequence = cursor & ((1L << SEQUENCE_BITS) - 1);
         byte[] last = cursor < 0 ? null : store.keyAt(table, (int) (cursor >> SEQUENCE_BITS), sequence);
         if (last == null) {
@@ -226,7 +230,7 @@ final class KeyCommands {
         return Arrays.copyOf(last, last.length + 1);
     }
 
-    private void history(Session session, Request request, Reply reply) throws IOException {
+    private void history(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {
         long from = 0;
         long count = pageEntriesMax;
         for (int i = 2; i < request.size(); i += 2) {
@@ -240,7 +244,7 @@ final class KeyCommands {
         }
         byte[] key = request.at(1);
         TableName table = session.table();
-        Moment moment = Task.await(session.client().store().read(At.NOW.only(table, key)));
+        Moment moment = Task.await(session.client().store().read(ReadPoint.NOW.only(table, key)));
         Moment.History page = moment.history(table, key, from, (int) count, HISTORY_BYTES_MAX);
         reply.array(page.revisions().size());
         for (Entry entry : page.revisions()) {

@@ -5,15 +5,15 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.service.Deadline;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ScanCursor;
 import io.blockdb.service.StoreException;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.Tx;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -36,10 +36,10 @@ final class Keyspace {
     /** How many keys are read between two looks at the clock. */
     private static final int READS_BETWEEN = 32;
 
-    private final Terms terms;
+    private final CommandContext terms;
     private final @Nullable Moment moment;
     private final @Nullable Tx transaction;
-    private final Map<Key, Revision> changes = new LinkedHashMap<>();
+    private final Map<RedisKey, Revision> changes = new LinkedHashMap<>();
     private TableName table = RedisTables.of(0);
     private long changedBytes;
     private int reads;
@@ -53,17 +53,17 @@ final class Keyspace {
      * @param deadline ends it
      * @param memory counts what a transaction keeps for it
      */
-    record Terms(
+    record CommandContext(
             long received, long now, int valueMax, Deadline deadline, MemoryBudget.Account memory, HostedStore store) {}
 
     /** Reads from a moment or in a transaction. Without both, it only collects puts. */
-    Keyspace(Terms terms, @Nullable Moment moment, @Nullable Tx transaction) {
+    Keyspace(CommandContext terms, @Nullable Moment moment, @Nullable Tx transaction) {
         this.terms = terms;
         this.moment = moment;
         this.transaction = transaction;
     }
 
-    Terms terms() {
+    CommandContext terms() {
         return terms;
     }
 
@@ -77,7 +77,7 @@ final class Keyspace {
     }
 
     /** The changes since the last {@link #flush}, in order. One without a value is a delete. */
-    Map<Key, Revision> changes() {
+    Map<RedisKey, Revision> changes() {
         return changes;
     }
 
@@ -89,10 +89,10 @@ final class Keyspace {
     /** The newest revision of a key; null if it is absent. */
     @Nullable
     Revision find(byte[] key) throws IOException {
-        if (!Key.isPossible(key.length)) {
+        if (!RedisKey.isPossible(key.length)) {
             return null;
         }
-        Revision changed = changes.isEmpty() ? null : changes.get(Key.of(table, key));
+        Revision changed = changes.isEmpty() ? null : changes.get(RedisKey.of(table, key));
         if (changed != null) {
             return changed.value() == null ? null : changed;
         }
@@ -101,10 +101,10 @@ final class Keyspace {
         }
         Entry entry;
         if (transaction == null) {
-            entry = Objects.requireNonNull(moment).get(table, key, Detail.VALUE);
+            entry = Objects.requireNonNull(moment).get(table, key, EntryDetail.VALUE);
         } else {
-            terms.memory().take(key.length + Key.OVERHEAD, "this transaction");
-            entry = transaction.get(table, key, Detail.VALUE);
+            terms.memory().take(key.length + RedisKey.OVERHEAD, "this transaction");
+            entry = transaction.get(table, key, EntryDetail.VALUE);
         }
         return entry == null ? null : entry.revision();
     }
@@ -114,12 +114,13 @@ final class Keyspace {
      *
      * @param expected about how many will be read
      */
-    Entries keys(KeyRange range, int expected) throws IOException {
+    ScanCursor keys(KeyRange range, int expected) throws IOException {
         if (transaction == null) {
-            return Objects.requireNonNull(moment).scan(new Scan(table, range, Detail.KEY, false, false, expected));
+            return Objects.requireNonNull(moment)
+                    .scan(new StoreScan(table, range, EntryDetail.KEY, false, false, expected));
         }
         flush(transaction);
-        return transaction.scan(table, range, Detail.KEY);
+        return transaction.scan(table, range, EntryDetail.KEY);
     }
 
     /**
@@ -147,7 +148,7 @@ final class Keyspace {
 
     /** Fails if there cannot be such a key, or a value of such a length. */
     void check(byte[] key, long valueLength) {
-        if (!Key.isPossible(key.length)) {
+        if (!RedisKey.isPossible(key.length)) {
             throw new CommandException(
                     "ERR a key has 1 to " + EntryLeaf.KEY_LENGTH_MAX + " bytes, this one has " + key.length);
         }
@@ -183,7 +184,7 @@ final class Keyspace {
     }
 
     private void change(Revision revision) {
-        Revision before = changes.put(Key.of(table, revision.key()), revision);
+        Revision before = changes.put(RedisKey.of(table, revision.key()), revision);
         changedBytes += size(revision) - size(before);
         if (transaction != null) {
             if (changedBytes > EntryLeaf.KEY_PLUS_VALUE_MAX) {
@@ -192,8 +193,8 @@ final class Keyspace {
                         "at most " + EntryLeaf.KEY_PLUS_VALUE_MAX
                                 + " bytes can be written together, and nothing was written: send less at once");
             }
-            terms.memory().give(before == null ? 0 : size(before) + Key.OVERHEAD);
-            terms.memory().take(size(revision) + Key.OVERHEAD, "this transaction");
+            terms.memory().give(before == null ? 0 : size(before) + RedisKey.OVERHEAD);
+            terms.memory().take(size(revision) + RedisKey.OVERHEAD, "this transaction");
         }
     }
 
@@ -208,7 +209,7 @@ final class Keyspace {
             byte[] value = change.value();
             if (value != null) {
                 into.put(change.table(), change.key(), value, change.expiresAt());
-            } else if (into.get(change.table(), change.key(), Detail.VALUE) != null) {
+            } else if (into.get(change.table(), change.key(), EntryDetail.VALUE) != null) {
                 into.delete(change.table(), change.key());
             }
         }

@@ -28,15 +28,15 @@ final class PipelinedWrites {
     private static final int KEYS_MAX = 1_000;
 
     private static final int BYTES_MAX = 1 << 20;
-    private static final int COMMAND_WORDS_MAX = Work.KEYS_MAX;
+    private static final int COMMAND_WORDS_MAX = AtomicCommands.KEYS_MAX;
     private static final int COMMAND_BYTES_MAX = 6 << 20;
 
     private final RedisTables tables;
-    private final Client client;
-    private final Gathering gathering;
-    private final Runner runner;
-    private final Reply reply;
-    private final Turns turns;
+    private final RedisClientState client;
+    private final RedisWriteBatcher batcher;
+    private final RedisCommandRunner runner;
+    private final RedisReply reply;
+    private final ConnectionExecutor executor;
     private final List<Group> groups = new ArrayList<>(1);
 
     /** Where the replies of the groups begin. */
@@ -45,7 +45,7 @@ final class PipelinedWrites {
     /** The commands of one batch. */
     private static final class Group {
         final Keyspace keys;
-        final List<Call> calls = new ArrayList<>(1);
+        final List<RedisCall> calls = new ArrayList<>(1);
 
         /** Whether it may be refused or overtaken. */
         boolean doubtful;
@@ -58,7 +58,7 @@ final class PipelinedWrites {
             this.keys = keys;
         }
 
-        boolean takes(Call call) {
+        boolean takes(RedisCall call) {
             boolean[] known = {false};
             call.written(key -> known[0] |= keys.changes().containsKey(key));
             return ended == null && !known[0] && keys.changes().size() < KEYS_MAX && keys.changedBytes() < BYTES_MAX;
@@ -70,13 +70,19 @@ final class PipelinedWrites {
         }
     }
 
-    PipelinedWrites(RedisTables tables, Client client, Gathering gathering, Runner runner, Reply reply, Turns turns) {
+    PipelinedWrites(
+            RedisTables tables,
+            RedisClientState client,
+            RedisWriteBatcher batcher,
+            RedisCommandRunner runner,
+            RedisReply reply,
+            ConnectionExecutor executor) {
         this.tables = tables;
         this.client = client;
-        this.gathering = gathering;
+        this.batcher = batcher;
         this.runner = runner;
         this.reply = reply;
-        this.turns = turns;
+        this.executor = executor;
     }
 
     boolean isEmpty() {
@@ -89,8 +95,8 @@ final class PipelinedWrites {
      *
      * @return false if the command cannot be added before {@link #settle}, or must be run alone
      */
-    boolean add(Call call) throws IOException {
-        Request request = call.request();
+    boolean add(RedisCall call) throws IOException {
+        RedisRequest request = call.request();
         if (!tables.isReady(call.table())
                 || request.size() > COMMAND_WORDS_MAX
                 || request.bytes() > COMMAND_BYTES_MAX) {
@@ -98,7 +104,7 @@ final class PipelinedWrites {
         }
         client.store().check(call.table(), true);
         // The reply must not run out of memory after the keys were changed.
-        reply.reserve(Reply.OK_LENGTH);
+        reply.reserve(RedisReply.OK_LENGTH);
         Group last = groups.isEmpty() ? null : groups.get(groups.size() - 1);
         Group group = last;
         if (group == null) {
@@ -127,8 +133,8 @@ final class PipelinedWrites {
         if (group.ended == null) {
             GuardedStore store = client.store();
             CompletableFuture<?> commit = store.waitsForMembers()
-                    ? store.write(Gathering.put(group.keys, new WriteBatch()), turns)
-                    : gathering.add(group.keys, client, group.doubtful);
+                    ? store.write(RedisWriteBatcher.put(group.keys, new WriteBatch()), executor)
+                    : batcher.add(group.keys, client, group.doubtful);
             group.ended = commit.handle((done, failure) -> failure);
         }
         return group.ended;
@@ -157,8 +163,8 @@ final class PipelinedWrites {
         for (int i = 0; failed && i < groups.size(); i++) {
             Throwable failure = groups.get(i).failure();
             boolean again = i > lastWritten;
-            for (Call call : groups.get(i).calls) {
-                answered = answered.thenComposeAsync(before -> answer(call, failure, again), turns);
+            for (RedisCall call : groups.get(i).calls) {
+                answered = answered.thenComposeAsync(before -> answer(call, failure, again), executor);
             }
         }
         groups.clear();
@@ -173,7 +179,7 @@ final class PipelinedWrites {
                 || code == ErrorCode.FORBIDDEN;
     }
 
-    private CompletableFuture<Boolean> answer(Call call, @Nullable Throwable failure, boolean again) {
+    private CompletableFuture<Boolean> answer(RedisCall call, @Nullable Throwable failure, boolean again) {
         int begin = reply.size();
         CompletableFuture<?> outcome = again
                 ? runner.run(call)

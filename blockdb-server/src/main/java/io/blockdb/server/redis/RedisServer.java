@@ -1,12 +1,12 @@
 package io.blockdb.server.redis;
 
-import io.blockdb.server.config.FileHandles;
+import io.blockdb.server.config.FileDescriptorBudget;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
-import io.blockdb.server.net.Answers;
 import io.blockdb.server.net.TlsContext;
+import io.blockdb.server.net.WriteResponseExecutor;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
@@ -70,8 +70,8 @@ public final class RedisServer implements AutoCloseable {
             Function<String, CompletableFuture<?>> joins) {
         this.server = connector.getServer();
         this.connector = connector;
-        this.factory = new Factory(
-                new Answers(server.getThreadPool(), Runtime.getRuntime().availableProcessors()));
+        this.factory = new Factory(new WriteResponseExecutor(
+                server.getThreadPool(), Runtime.getRuntime().availableProcessors()));
         this.tls = tls;
         this.config = config;
         this.version = version;
@@ -90,7 +90,7 @@ public final class RedisServer implements AutoCloseable {
             ServerConfig config,
             @Nullable Certificates certificates,
             Node node,
-            Gate gate,
+            CallerAuthenticator authenticator,
             MemoryBudget memory,
             Metrics metrics,
             String version,
@@ -100,12 +100,12 @@ public final class RedisServer implements AutoCloseable {
         threads.setName("blockdb-redis");
         Server server = new Server(threads);
         TlsContext tls = certificates == null ? null : new TlsContext(certificates);
-        int connectionsMax = FileHandles.of(config).redisConnections();
+        int connectionsMax = FileDescriptorBudget.of(config).redisConnections();
         ServerConnector connector = new ServerConnector(server, new ConnectionFactory[0]) {
             @Override
             protected SocketChannelEndPoint newEndPoint(
                     SocketChannel channel, ManagedSelector selector, SelectionKey key) {
-                return new Place(channel, selector, key, getScheduler());
+                return new SelectorEndPoint(channel, selector, key, getScheduler());
             }
 
             @Override
@@ -125,7 +125,7 @@ public final class RedisServer implements AutoCloseable {
                     + config.redis().port() + " for the Redis protocol (redis.port): " + e.getMessage());
         }
         RedisServer redis = new RedisServer(connector, tls, config, version, joins);
-        redis.serve(node, gate, memory, metrics);
+        redis.serve(node, authenticator, memory, metrics);
         Factory factory = redis.factory;
         connector.setConnectionFactories(
                 tls == null
@@ -146,23 +146,36 @@ public final class RedisServer implements AutoCloseable {
     }
 
     /** Serves a node from now on. Clients of the previous one are disconnected after their current command. */
-    public void serve(Node node, Gate gate, MemoryBudget memory, Metrics metrics) {
+    public void serve(Node node, CallerAuthenticator authenticator, MemoryBudget memory, Metrics metrics) {
         InfoCommand info = new InfoCommand(
-                version, port(), FileHandles.of(config).redisConnections(), factory.open::size, factory.ids::get);
-        Map<String, Command> commands = new ServerCommands(info, joins)
+                version,
+                port(),
+                FileDescriptorBudget.of(config).redisConnections(),
+                factory.open::size,
+                factory.ids::get);
+        Map<String, RedisCommand> commands = new ServerCommands(info, joins)
                 .with(List.of(
                         StringCommands.all(),
                         ExpiryCommands.all(),
                         new KeyCommands(config.limits().pageEntries()).all(),
                         SessionCommands.all(),
-                        MessageCommands.all()));
+                        PubSubCommands.all()));
         LongAdder received = new LongAdder();
         // Commands that take long leave threads for the others.
         int threads = config.server().threadsMax();
-        Executor workers = new Answers(server.getThreadPool(), Math.max(1, threads / 2));
-        Executor scanners = new Answers(server.getThreadPool(), Math.max(1, threads / 4));
-        Services services = new Services(
-                node, gate, config, new RedisTables(), new Channels(), memory, commands, workers, scanners, received);
+        Executor workers = new WriteResponseExecutor(server.getThreadPool(), Math.max(1, threads / 2));
+        Executor scanners = new WriteResponseExecutor(server.getThreadPool(), Math.max(1, threads / 4));
+        RedisServices services = new RedisServices(
+                node,
+                authenticator,
+                config,
+                new RedisTables(),
+                new PubSubChannels(),
+                memory,
+                commands,
+                workers,
+                scanners,
+                received);
         metrics.counter("blockdb_redis_commands", "Commands of Redis clients.", received::sum);
         metrics.gauge(
                 "blockdb_redis_connections",
@@ -181,10 +194,10 @@ public final class RedisServer implements AutoCloseable {
     }
 
     /** The end of a connection, which knows its selector. */
-    private static final class Place extends SocketChannelEndPoint {
+    private static final class SelectorEndPoint extends SocketChannelEndPoint {
         final ManagedSelector selector;
 
-        Place(SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
+        SelectorEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
             super(channel, selector, key, scheduler);
             this.selector = selector;
         }
@@ -193,7 +206,7 @@ public final class RedisServer implements AutoCloseable {
             if (endPoint instanceof SslConnection.SslEndPoint encrypted) {
                 return selectorOf(encrypted.getSslConnection().getEndPoint());
             }
-            if (endPoint instanceof Place place) {
+            if (endPoint instanceof SelectorEndPoint place) {
                 return place.selector;
             }
             throw new IllegalStateException("a connection of another kind: " + endPoint);
@@ -204,33 +217,34 @@ public final class RedisServer implements AutoCloseable {
     private static final class Factory extends AbstractConnectionFactory {
         private final Executor answers;
         private final AtomicLong ids = new AtomicLong();
-        private final Set<Connection> open = ConcurrentHashMap.newKeySet();
-        private final Map<ManagedSelector, Gathering> gatherings = new ConcurrentHashMap<>();
+        private final Set<RedisConnection> open = ConcurrentHashMap.newKeySet();
+        private final Map<ManagedSelector, RedisWriteBatcher> gatherings = new ConcurrentHashMap<>();
 
-        private @Nullable Services current;
+        private @Nullable RedisServices current;
 
         Factory(Executor answers) {
             super("redis");
             this.answers = answers;
         }
 
-        synchronized void use(Services services) {
+        synchronized void use(RedisServices services) {
             current = services;
-            open.forEach(Connection::endSoon);
+            open.forEach(RedisConnection::endSoon);
         }
 
         @Override
         public synchronized org.eclipse.jetty.io.Connection newConnection(Connector connector, EndPoint endPoint) {
-            Services services = Objects.requireNonNull(current);
+            RedisServices services = Objects.requireNonNull(current);
             String source = "";
             String address = "";
             if (endPoint.getRemoteSocketAddress() instanceof InetSocketAddress remote) {
                 source = remote.getAddress().getHostAddress();
                 address = (source.contains(":") ? "[" + source + "]" : source) + ":" + remote.getPort();
             }
-            Client client = new Client(services, ids.incrementAndGet(), address, source);
-            Gathering gathering = gatherings.computeIfAbsent(Place.selectorOf(endPoint), Gathering::new);
-            Connection connection = new Connection(services, endPoint, client, gathering, answers);
+            RedisClientState client = new RedisClientState(services, ids.incrementAndGet(), address, source);
+            RedisWriteBatcher batcher =
+                    gatherings.computeIfAbsent(SelectorEndPoint.selectorOf(endPoint), RedisWriteBatcher::new);
+            RedisConnection connection = new RedisConnection(services, endPoint, client, batcher, answers);
             open.add(connection);
             connection.addEventListener(new org.eclipse.jetty.io.Connection.Listener() {
                 @Override
@@ -259,7 +273,7 @@ public final class RedisServer implements AutoCloseable {
     public void close() {
         long begun = System.nanoTime();
         connector.close();
-        factory.open.forEach(Connection::endSoon);
+        factory.open.forEach(RedisConnection::endSoon);
         while (!factory.open.isEmpty()
                 && System.nanoTime() - begun < config.server().shutdownTimeout().toNanos()) {
             LockSupport.parkNanos(LOOK_NANOS);

@@ -38,7 +38,7 @@ final class RedisTables {
      *
      * @throws CommandException if there is none
      */
-    static int number(Request request, int index) {
+    static int number(RedisRequest request, int index) {
         long number = request.number(index);
         if (number != (int) number) {
             throw new CommandException("ERR value is out of range, value must between -2147483648 and 2147483647");
@@ -50,7 +50,7 @@ final class RedisTables {
     }
 
     /** The table of the database that a word names; {@code otherwise} if there is none. */
-    static TableName named(Request request, int index, TableName otherwise) {
+    static TableName named(RedisRequest request, int index, TableName otherwise) {
         try {
             return of(number(request, index));
         } catch (CommandException e) {

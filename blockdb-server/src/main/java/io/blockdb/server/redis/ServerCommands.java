@@ -41,7 +41,7 @@ final class ServerCommands {
 
     private final InfoCommand info;
     private final Function<String, CompletableFuture<?>> joins;
-    private final Map<String, Command> commands = new TreeMap<>();
+    private final Map<String, RedisCommand> commands = new TreeMap<>();
 
     ServerCommands(InfoCommand info, Function<String, CompletableFuture<?>> joins) {
         this.info = info;
@@ -53,15 +53,15 @@ final class ServerCommands {
     }
 
     /** All commands by name: those of this class and others. */
-    Map<String, Command> with(List<List<Command>> others) {
-        List<Command> all = new ArrayList<>();
+    Map<String, RedisCommand> with(List<List<RedisCommand>> others) {
+        List<RedisCommand> all = new ArrayList<>();
         others.forEach(all::addAll);
-        all.add(Command.control("command", -1, this::command, "Lists the commands."));
-        all.add(Command.control("config", -2, this::config, "Shows settings under Redis' names."));
-        all.add(Command.slow("info", -1, info::run, "Tells about the server."));
-        all.add(Command.control("time", 1, ServerCommands::time, "Returns the server's time."));
-        all.add(Command.slow("clusterjoin", 2, this::join, "Lets this server join a cluster."));
-        REFUSED.forEach((name, reason) -> all.add(Command.control(
+        all.add(RedisCommand.control("command", -1, this::command, "Lists the commands."));
+        all.add(RedisCommand.control("config", -2, this::config, "Shows settings under Redis' names."));
+        all.add(RedisCommand.slow("info", -1, info::run, "Tells about the server."));
+        all.add(RedisCommand.control("time", 1, ServerCommands::time, "Returns the server's time."));
+        all.add(RedisCommand.slow("clusterjoin", 2, this::join, "Lets this server join a cluster."));
+        REFUSED.forEach((name, reason) -> all.add(RedisCommand.control(
                 name,
                 -1,
                 (session, request, reply) -> {
@@ -72,16 +72,16 @@ final class ServerCommands {
         return new HashMap<>(commands);
     }
 
-    private void command(Session session, Request request, Reply reply) {
+    private void command(RedisSession session, RedisRequest request, RedisReply reply) {
         if (request.size() == 1) {
             reply.array(commands.size());
             commands.values().forEach(command -> describe(command, reply));
         } else if (request.is(1, "COUNT") && request.size() == 2) {
             reply.integer(commands.size());
         } else if (request.is(1, "INFO")) {
-            List<@Nullable Command> named = named(request);
+            List<@Nullable RedisCommand> named = named(request);
             reply.array(named.size());
-            for (Command command : named) {
+            for (RedisCommand command : named) {
                 if (command == null) {
                     reply.noArray();
                 } else {
@@ -89,10 +89,10 @@ final class ServerCommands {
                 }
             }
         } else if (request.is(1, "DOCS")) {
-            List<Command> known =
+            List<RedisCommand> known =
                     named(request).stream().filter(Objects::nonNull).toList();
             reply.map(known.size());
-            for (Command command : known) {
+            for (RedisCommand command : known) {
                 reply.bulk(command.name()).map(2);
                 reply.bulk("summary").bulk(command.summary());
                 reply.bulk("group").bulk(command.isData() ? "string" : "connection");
@@ -103,15 +103,15 @@ final class ServerCommands {
     }
 
     /** The commands that a request names, or all. An unknown one is null. */
-    private List<@Nullable Command> named(Request request) {
-        List<@Nullable Command> named = new ArrayList<>(request.size() == 2 ? commands.values() : List.of());
+    private List<@Nullable RedisCommand> named(RedisRequest request) {
+        List<@Nullable RedisCommand> named = new ArrayList<>(request.size() == 2 ? commands.values() : List.of());
         for (int i = 2; i < request.size(); i++) {
             named.add(commands.get(request.shown(i).toLowerCase(Locale.ROOT)));
         }
         return named;
     }
 
-    private static void describe(Command command, Reply reply) {
+    private static void describe(RedisCommand command, RedisReply reply) {
         reply.array(10).bulk(command.name()).integer(command.arity());
         String flag = switch (command.kind()) {
             case READ, SCAN -> "readonly";
@@ -123,13 +123,13 @@ final class ServerCommands {
         reply.set(0).array(0).array(0).array(0);
     }
 
-    private void config(Session session, Request request, Reply reply) {
+    private void config(RedisSession session, RedisRequest request, RedisReply reply) {
         if (!request.is(1, "GET")) {
             throw new CommandException("ERR CONFIG " + request.shown(1).toUpperCase(Locale.ROOT)
                     + " is refused: settings are changed in the server's settings file");
         }
         if (request.size() < 3) {
-            throw Command.wrongNumber("config|get");
+            throw RedisCommand.wrongNumber("config|get");
         }
         Map<String, String> known = new LinkedHashMap<>();
         known.put("appendfsync", "always");
@@ -152,12 +152,12 @@ final class ServerCommands {
     }
 
     /** The clock that decides when keys expire. */
-    private static void time(Session session, Request request, Reply reply) throws IOException {
+    private static void time(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {
         long micros = session.client().store().expiryAfter(Duration.ZERO);
         reply.array(2).bulk(Long.toString(micros / 1_000_000)).bulk(Long.toString(micros % 1_000_000));
     }
 
-    private void join(Session session, Request request, Reply reply) throws IOException {
+    private void join(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {
         String unusedAdmin = session.client().guard().confirmAdmin();
         String address = request.text(1);
         if (!Peer.isAddress(address)) {

@@ -7,17 +7,17 @@ import java.util.List;
 final class SessionCommands {
     private SessionCommands() {}
 
-    static List<Command> all() {
+    static List<RedisCommand> all() {
         return List.of(
-                Command.control("ping", -1, SessionCommands::ping, "Answers PONG, or the text given."),
-                Command.control(
+                RedisCommand.control("ping", -1, SessionCommands::ping, "Answers PONG, or the text given."),
+                RedisCommand.control(
                         "echo", 2, (session, request, reply) -> reply.bulk(request.at(1)), "Answers the text given."),
-                Command.control("select", 2, SessionCommands::select, "Chooses one of the databases 0 to 15."),
-                Command.slow(
+                RedisCommand.control("select", 2, SessionCommands::select, "Chooses one of the databases 0 to 15."),
+                RedisCommand.slow(
                         "auth", -2, SessionCommands::authenticate, "Authenticates with name and password, or a token."),
-                Command.slow("hello", -1, SessionCommands::hello, "Chooses the version of the protocol."),
-                Command.control("client", -2, ClientCommand::run, "Names the connection, and tells about it."),
-                Command.control(
+                RedisCommand.slow("hello", -1, SessionCommands::hello, "Chooses the version of the protocol."),
+                RedisCommand.control("client", -2, ClientCommand::run, "Names the connection, and tells about it."),
+                RedisCommand.control(
                         "quit",
                         -1,
                         (session, request, reply) -> {
@@ -25,7 +25,7 @@ final class SessionCommands {
                             reply.ok();
                         },
                         "Closes the connection."),
-                Command.control(
+                RedisCommand.control(
                         "reset",
                         1,
                         (session, request, reply) -> {
@@ -33,7 +33,7 @@ final class SessionCommands {
                             reply.status("RESET");
                         },
                         "Puts the connection in its first state."),
-                Command.control(
+                RedisCommand.control(
                         "multi",
                         1,
                         (session, request, reply) -> {
@@ -41,8 +41,8 @@ final class SessionCommands {
                             reply.ok();
                         },
                         "Begins a transaction."),
-                Command.control("exec", 1, (session, request, reply) -> {}, "Commits a transaction."),
-                Command.control(
+                RedisCommand.control("exec", 1, (session, request, reply) -> {}, "Commits a transaction."),
+                RedisCommand.control(
                         "discard",
                         1,
                         (session, request, reply) -> {
@@ -53,17 +53,17 @@ final class SessionCommands {
                             reply.ok();
                         },
                         "Discards a transaction."),
-                new Command(
+                new RedisCommand(
                         "watch",
                         -2,
-                        Command.Kind.READ,
+                        RedisCommand.Kind.READ,
                         1,
                         -1,
                         1,
                         null,
                         SessionCommands::watch,
                         "Lets the next transaction fail if a key changes."),
-                Command.control(
+                RedisCommand.control(
                         "unwatch",
                         1,
                         (session, request, reply) -> {
@@ -73,9 +73,9 @@ final class SessionCommands {
                         "Forgets the watched keys."));
     }
 
-    private static void ping(Session session, Request request, Reply reply) {
+    private static void ping(RedisSession session, RedisRequest request, RedisReply reply) {
         if (request.size() > 2) {
-            throw Command.wrongNumber("ping");
+            throw RedisCommand.wrongNumber("ping");
         }
         if (session.onlyListens()) {
             reply.array(2).bulk("pong").bulk(request.size() == 2 ? request.at(1) : new byte[0]);
@@ -86,12 +86,12 @@ final class SessionCommands {
         }
     }
 
-    private static void select(Session session, Request request, Reply reply) {
+    private static void select(RedisSession session, RedisRequest request, RedisReply reply) {
         session.select(RedisTables.number(request, 1));
         reply.ok();
     }
 
-    private static void authenticate(Session session, Request request, Reply reply) throws IOException {
+    private static void authenticate(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {
         if (request.size() > 3) {
             throw CommandException.syntax();
         }
@@ -99,11 +99,12 @@ final class SessionCommands {
         reply.ok();
     }
 
-    private static void hello(Session session, Request request, Reply reply) throws IOException {
+    private static void hello(RedisSession session, RedisRequest request, RedisReply reply) throws IOException {
         int protocol = reply.protocol();
         int at = 1;
         if (request.size() > 1) {
-            long wanted = Request.number(request.at(at++), "ERR Protocol version is not an integer or out of range");
+            long wanted =
+                    RedisRequest.number(request.at(at++), "ERR Protocol version is not an integer or out of range");
             if (wanted != 2 && wanted != 3) {
                 throw new CommandException("NOPROTO unsupported protocol version");
             }
@@ -141,8 +142,8 @@ final class SessionCommands {
         reply.bulk("modules").array(0);
     }
 
-    /** Outside a transaction, {@link Session} lets it read the keys. */
-    private static void watch(Session session, Request request, Reply reply) {
+    /** Outside a transaction, {@link RedisSession} lets it read the keys. */
+    private static void watch(RedisSession session, RedisRequest request, RedisReply reply) {
         throw new CommandException("ERR WATCH inside MULTI is not allowed");
     }
 }

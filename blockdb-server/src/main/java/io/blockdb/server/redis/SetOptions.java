@@ -18,7 +18,7 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean with
     }
 
     /** Whether a request is one for which nothing has to be read. */
-    static boolean isBlind(Request request) {
+    static boolean isBlind(RedisRequest request) {
         for (int i = 3; i < request.size(); i += 2) {
             if (unit(request, i) == 0 || request.at(i).length != 2) {
                 return false;
@@ -27,11 +27,11 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean with
         return true;
     }
 
-    static SetOptions ofSet(Request request) {
+    static SetOptions ofSet(RedisRequest request) {
         return request.size() == 3 ? NONE : parse(request, 3, "KEEPTTL");
     }
 
-    static SetOptions ofGet(Request request) {
+    static SetOptions ofGet(RedisRequest request) {
         SetOptions options = parse(request, 2, "PERSIST");
         if (options.ifAbsent || options.ifPresent || options.get) {
             throw CommandException.syntax();
@@ -39,7 +39,7 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean with
         return options;
     }
 
-    private static SetOptions parse(Request request, int from, String noTime) {
+    private static SetOptions parse(RedisRequest request, int from, String noTime) {
         boolean nx = false;
         boolean xx = false;
         boolean get = false;
@@ -64,7 +64,7 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean with
         return new SetOptions(nx, xx, get, without, time);
     }
 
-    private static long unit(Request request, int index) {
+    private static long unit(RedisRequest request, int index) {
         if (request.is(index, "EX") || request.is(index, "EXAT")) {
             return 1_000;
         }
@@ -72,13 +72,13 @@ record SetOptions(boolean ifAbsent, boolean ifPresent, boolean get, boolean with
     }
 
     /** When the key expires, in milliseconds since the Unix epoch; -1: never. */
-    long expiry(Request request, Keyspace.Terms terms) {
+    long expiry(RedisRequest request, Keyspace.CommandContext terms) {
         boolean absolute = request.at(time).length == 4;
         return time == 0 ? -1 : expiry(request, time + 1, unit(request, time), absolute ? 0 : terms.received());
     }
 
     /** The time that a positive number of units after {@code from} gives. */
-    static long expiry(Request request, int index, long unitMillis, long from) {
+    static long expiry(RedisRequest request, int index, long unitMillis, long from) {
         long number = request.number(index);
         if (number <= 0 || number > (Long.MAX_VALUE - from) / unitMillis) {
             throw new CommandException("ERR invalid expire time in '" + request.name() + "' command");

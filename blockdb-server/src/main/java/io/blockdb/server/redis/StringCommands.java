@@ -27,47 +27,48 @@ final class StringCommands {
 
     private StringCommands() {}
 
-    static List<Command> all() {
-        Command.Data get = (keys, request, reply) -> reply.value(keys.get(request.at(1)));
-        Command.Data length = (keys, request, reply) -> reply.integer(orEmpty(keys.find(request.at(1))).length);
+    static List<RedisCommand> all() {
+        RedisCommand.Data get = (keys, request, reply) -> reply.value(keys.get(request.at(1)));
+        RedisCommand.Data length = (keys, request, reply) -> reply.integer(orEmpty(keys.find(request.at(1))).length);
         return List.of(
-                Command.write("set", -3, StringCommands::set, "Sets the value of a key."),
-                Command.write("setnx", 3, StringCommands::setIfAbsent, "Sets the value of an absent key."),
-                Command.write("setex", 4, setFor(1_000), "Sets a value that expires after some seconds."),
-                Command.write("psetex", 4, setFor(1), "Sets a value that expires after some milliseconds."),
-                Command.write("getset", 3, StringCommands::getAndSet, "Sets a value and returns the old one."),
-                Command.write("getdel", 2, StringCommands::getAndDelete, "Returns a value and deletes the key."),
-                Command.write("getex", -2, StringCommands::getAndExpire, "Returns a value and sets when it expires."),
-                Command.write("mset", -3, StringCommands::setMany, "Sets the values of several keys.")
+                RedisCommand.write("set", -3, StringCommands::set, "Sets the value of a key."),
+                RedisCommand.write("setnx", 3, StringCommands::setIfAbsent, "Sets the value of an absent key."),
+                RedisCommand.write("setex", 4, setFor(1_000), "Sets a value that expires after some seconds."),
+                RedisCommand.write("psetex", 4, setFor(1), "Sets a value that expires after some milliseconds."),
+                RedisCommand.write("getset", 3, StringCommands::getAndSet, "Sets a value and returns the old one."),
+                RedisCommand.write("getdel", 2, StringCommands::getAndDelete, "Returns a value and deletes the key."),
+                RedisCommand.write(
+                        "getex", -2, StringCommands::getAndExpire, "Returns a value and sets when it expires."),
+                RedisCommand.write("mset", -3, StringCommands::setMany, "Sets the values of several keys.")
                         .keysTo(-1, 2),
-                Command.write("msetnx", -3, StringCommands::setIfAbsent, "Sets several keys if all are absent.")
+                RedisCommand.write("msetnx", -3, StringCommands::setIfAbsent, "Sets several keys if all are absent.")
                         .keysTo(-1, 2),
-                Command.write("incr", 2, add(request -> 1), "Adds one to a number."),
-                Command.write("decr", 2, add(request -> -1), "Subtracts one from a number."),
-                Command.write("incrby", 3, add(request -> request.number(2)), "Adds to a number."),
-                Command.write("decrby", 3, add(StringCommands::negated), "Subtracts from a number."),
-                Command.write("incrbyfloat", 3, StringCommands::addDecimal, "Adds to a number with a fraction."),
-                Command.write("append", 3, StringCommands::append, "Appends to a value."),
-                Command.write("setrange", 4, StringCommands::setRange, "Overwrites a part of a value."),
-                Command.read("get", 2, get, "Returns the value of a key."),
-                Command.read("getrange", 4, StringCommands::getRange, "Returns a part of a value."),
-                Command.read("mget", -2, StringCommands::getMany, "Returns the values of several keys.")
+                RedisCommand.write("incr", 2, add(request -> 1), "Adds one to a number."),
+                RedisCommand.write("decr", 2, add(request -> -1), "Subtracts one from a number."),
+                RedisCommand.write("incrby", 3, add(request -> request.number(2)), "Adds to a number."),
+                RedisCommand.write("decrby", 3, add(StringCommands::negated), "Subtracts from a number."),
+                RedisCommand.write("incrbyfloat", 3, StringCommands::addDecimal, "Adds to a number with a fraction."),
+                RedisCommand.write("append", 3, StringCommands::append, "Appends to a value."),
+                RedisCommand.write("setrange", 4, StringCommands::setRange, "Overwrites a part of a value."),
+                RedisCommand.read("get", 2, get, "Returns the value of a key."),
+                RedisCommand.read("getrange", 4, StringCommands::getRange, "Returns a part of a value."),
+                RedisCommand.read("mget", -2, StringCommands::getMany, "Returns the values of several keys.")
                         .keysTo(-1, 1),
-                Command.read("strlen", 2, length, "Returns the length of a value."));
+                RedisCommand.read("strlen", 2, length, "Returns the length of a value."));
     }
 
     private static byte[] orEmpty(@Nullable Revision revision) {
         return Objects.requireNonNullElse(Keyspace.value(revision), EMPTY);
     }
 
-    private static void getMany(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void getMany(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         reply.array(request.size() - 1);
         for (byte[] key : request.from(1)) {
             reply.value(keys.get(key));
         }
     }
 
-    private static void getRange(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void getRange(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         long first = request.number(2);
         long last = request.number(3);
         byte[] value = orEmpty(keys.find(request.at(1)));
@@ -77,7 +78,7 @@ final class StringCommands {
         reply.bulk(empty ? EMPTY : Arrays.copyOfRange(value, (int) from, (int) to + 1));
     }
 
-    private static void set(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void set(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         SetOptions options = SetOptions.ofSet(request);
         long expiry = options.expiry(request, keys.terms());
         byte[] key = request.at(1);
@@ -94,7 +95,7 @@ final class StringCommands {
         }
     }
 
-    private static Command.Data setFor(long unitMillis) {
+    private static RedisCommand.Data setFor(long unitMillis) {
         return (keys, request, reply) -> {
             keys.put(
                     request.at(1),
@@ -104,17 +105,17 @@ final class StringCommands {
         };
     }
 
-    private static void getAndSet(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void getAndSet(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         reply.value(keys.get(request.at(1)));
         keys.put(request.at(1), request.at(2), -1);
     }
 
-    private static void getAndDelete(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void getAndDelete(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         reply.value(keys.get(request.at(1)));
         keys.delete(request.at(1));
     }
 
-    private static void getAndExpire(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void getAndExpire(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         SetOptions options = SetOptions.ofGet(request);
         Revision revision = keys.find(request.at(1));
         byte[] value = Keyspace.value(revision);
@@ -124,13 +125,13 @@ final class StringCommands {
         }
     }
 
-    private static void setMany(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void setMany(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         checkPairs(keys, request);
         putPairs(keys, request);
         reply.ok();
     }
 
-    private static void setIfAbsent(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void setIfAbsent(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         checkPairs(keys, request);
         for (int i = 1; i < request.size(); i += 2) {
             if (keys.find(request.at(i)) != null) {
@@ -142,22 +143,22 @@ final class StringCommands {
         reply.integer(1);
     }
 
-    private static void checkPairs(Keyspace keys, Request request) {
+    private static void checkPairs(Keyspace keys, RedisRequest request) {
         if (request.size() % 2 == 0) {
-            throw Command.wrongNumber(request.name());
+            throw RedisCommand.wrongNumber(request.name());
         }
         for (int i = 1; i < request.size(); i += 2) {
             keys.check(request.at(i), request.at(i + 1).length);
         }
     }
 
-    private static void putPairs(Keyspace keys, Request request) throws IOException {
+    private static void putPairs(Keyspace keys, RedisRequest request) throws IOException {
         for (int i = 1; i < request.size(); i += 2) {
             keys.put(request.at(i), request.at(i + 1), -1);
         }
     }
 
-    private static long negated(Request request) {
+    private static long negated(RedisRequest request) {
         long number = request.number(2);
         if (number == Long.MIN_VALUE) {
             throw new CommandException("ERR decrement would overflow");
@@ -165,11 +166,11 @@ final class StringCommands {
         return -number;
     }
 
-    private static Command.Data add(ToLongFunction<Request> amount) {
+    private static RedisCommand.Data add(ToLongFunction<RedisRequest> amount) {
         return (keys, request, reply) -> {
             long difference = amount.applyAsLong(request);
             Revision before = keys.find(request.at(1));
-            long number = before == null ? 0 : Request.number(orEmpty(before), CommandException.NOT_AN_INTEGER);
+            long number = before == null ? 0 : RedisRequest.number(orEmpty(before), CommandException.NOT_AN_INTEGER);
             long sum;
             try {
                 sum = Math.addExact(number, difference);
@@ -182,7 +183,7 @@ final class StringCommands {
     }
 
     /** Adds in decimal, so that amounts of money stay exact. */
-    private static void addDecimal(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void addDecimal(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         Revision before = keys.find(request.at(1));
         BigDecimal number = before == null ? BigDecimal.ZERO : decimal(orEmpty(before));
         BigDecimal difference = decimal(request.at(2));
@@ -221,14 +222,14 @@ final class StringCommands {
         return Math.abs((long) number.precision() - number.scale()) <= EXPONENT_MAX;
     }
 
-    private static void append(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void append(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         Revision before = keys.find(request.at(1));
         int length = orEmpty(before).length;
         boolean changes = before == null || request.at(2).length > 0;
         reply.integer(changes ? overwrite(keys, request.at(1), before, length, request.at(2)) : length);
     }
 
-    private static void setRange(Keyspace keys, Request request, Reply reply) throws IOException {
+    private static void setRange(Keyspace keys, RedisRequest request, RedisReply reply) throws IOException {
         long offset = request.number(2);
         if (offset < 0) {
             throw new CommandException("ERR offset is out of range");

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * What one client has subscribed to, and the messages that wait for it. A client that would hold up publishers loses its
  * connection.
  *
- * <p>Threading: publishers call {@link #matching} and {@link #receive}. All else is as in {@link Session}.
+ * <p>Threading: publishers call {@link #matching} and {@link #receive}. All else is as in {@link RedisSession}.
  */
 final class Subscriber {
     private static final int SUBSCRIPTIONS_MAX = 10_000;
@@ -35,8 +35,8 @@ final class Subscriber {
     /** How many steps all its patterns may take for one message: some tens of milliseconds. */
     private static final long STEPS_MAX = 16 << 20;
 
-    private final Channels all;
-    private final Connection connection;
+    private final PubSubChannels all;
+    private final RedisConnection connection;
     private final MemoryBudget.Account subscriptionMemory;
     private final MemoryBudget.Account messageMemory;
     private final Set<String> channels = new LinkedHashSet<>(0);
@@ -56,7 +56,7 @@ final class Subscriber {
         }
     }
 
-    Subscriber(Services services, Connection connection) {
+    Subscriber(RedisServices services, RedisConnection connection) {
         this.all = services.channels();
         this.connection = connection;
         this.subscriptionMemory = services.memory().forState();
@@ -194,7 +194,7 @@ final class Subscriber {
      *
      * @param allowed fails if the client may not get them
      */
-    void deliver(Reply reply, Task<?> allowed) throws IOException {
+    void deliver(RedisReply reply, Task<?> allowed) throws IOException {
         List<Message> arrived = take();
         Object unused = allowed.run();
         for (Message message : arrived) {

@@ -23,7 +23,7 @@ public final class AuditTrail {
      *
      * @param who id of the principal that the caller was or claimed to be; empty: none
      */
-    public void refused(RequestFacts facts, int status, String who, String why) {
+    public void refused(RequestMetadata facts, int status, String who, String why) {
         LOG.warn(
                 "refused status={} principal={} source={} request={} method={} path={} reason=\"{}\"",
                 status,
@@ -40,7 +40,7 @@ public final class AuditTrail {
      *
      * @param what the action and its object, named by id
      */
-    public void done(RequestFacts facts, String who, String what) {
+    public void done(RequestMetadata facts, String who, String what) {
         LOG.info(
                 "done principal={} source={} request={} what=\"{}\"",
                 name(who),

@@ -19,36 +19,36 @@ public final class Caller {
      * @param password sequence of the password that came with the request, or -1
      * @param entries how many entries the ledger had before the check
      */
-    record Proof(@Nullable String token, long password, long entries) {
-        static final Proof NONE = new Proof(null, -1, 0);
+    record AuthenticationBasis(@Nullable String token, long password, long entries) {
+        static final AuthenticationBasis NONE = new AuthenticationBasis(null, -1, 0);
     }
 
     /** Any caller, while authentication is off. May do everything, and has no name to record. */
-    public static final Caller ANYBODY = new Caller(null, Proof.NONE, true, true);
+    public static final Caller ANYBODY = new Caller(null, AuthenticationBasis.NONE, true, true);
 
     /** An unauthenticated caller, while reads need no authentication. May read the clients' tables and nothing else. */
-    static final Caller READER = new Caller(null, Proof.NONE, true, false);
+    static final Caller READER = new Caller(null, AuthenticationBasis.NONE, true, false);
 
     /** An unauthenticated caller who may only use what is open to all. */
-    public static final Caller NOBODY = new Caller(null, Proof.NONE, false, false);
+    public static final Caller NOBODY = new Caller(null, AuthenticationBasis.NONE, false, false);
 
     private final @Nullable Principal principal;
-    private final Proof proof;
+    private final AuthenticationBasis proof;
     private final boolean reads;
     private final boolean everything;
 
-    private Caller(@Nullable Principal principal, Proof proof, boolean reads, boolean everything) {
+    private Caller(@Nullable Principal principal, AuthenticationBasis proof, boolean reads, boolean everything) {
         this.principal = principal;
         this.proof = proof;
         this.reads = reads;
         this.everything = everything;
     }
 
-    static Caller of(Principal principal, Proof proof) {
+    static Caller of(Principal principal, AuthenticationBasis proof) {
         return new Caller(principal, proof, false, false);
     }
 
-    Proof proof() {
+    AuthenticationBasis proof() {
         return proof;
     }
 

@@ -4,12 +4,12 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Hold;
 import io.blockdb.db.Query;
 import io.blockdb.service.Cut;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Matches;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.SearchResultPage;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,8 +37,8 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
      *
      * @param allowed called after each step. It fails if the caller may not see what was read
      */
-    static Entries shown(Entries entries, Task<Caller> allowed) {
-        return new Entries() {
+    static ScanCursor shown(ScanCursor entries, Task<Caller> allowed) {
+        return new ScanCursor() {
             private Caller caller = Caller.NOBODY;
 
             @Override
@@ -81,31 +81,31 @@ record GuardedMoment(Moment moment, Caller caller) implements Moment {
     }
 
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         caller.requireRead(table);
         Entry entry = moment.get(table, key, detail);
         return entry == null ? null : shown(entry, caller);
     }
 
     @Override
-    public Entries scan(Scan scan) throws IOException {
+    public ScanCursor scan(StoreScan scan) throws IOException {
         caller.requireRead(scan.table());
-        Entries entries = moment.scan(scan);
-        return scan.detail().has(Detail.AUTHOR) ? shown(entries, () -> caller) : entries;
+        ScanCursor entries = moment.scan(scan);
+        return scan.detail().has(EntryDetail.AUTHOR) ? shown(entries, () -> caller) : entries;
     }
 
     @Override
-    public Matches find(Query query, Detail detail, Runnable goingOn) throws IOException {
+    public SearchResultPage find(Query query, EntryDetail detail, Runnable goingOn) throws IOException {
         caller.requireRead(query.table());
-        Matches found = moment.find(query, detail, goingOn);
-        List<Matches.Hit> hits = found.hits().stream()
-                .map(hit -> new Matches.Hit(
+        SearchResultPage found = moment.find(query, detail, goingOn);
+        List<SearchResultPage.Hit> hits = found.hits().stream()
+                .map(hit -> new SearchResultPage.Hit(
                         hit.key(),
                         hit.sequence(),
                         hit.position(),
                         () -> shown(hit.entry().run(), caller)))
                 .toList();
-        return new Matches(
+        return new SearchResultPage(
                 hits, found.next(), found.count(), found.examined(), found.index(), found.gaps(), found.groups());
     }
 

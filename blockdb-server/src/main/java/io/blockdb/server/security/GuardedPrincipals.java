@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread. Calls block.
  */
 public final class GuardedPrincipals {
-    private final Gate gate;
+    private final CallerAuthenticator authenticator;
     private final Node node;
-    private final RequestFacts facts;
-    private final Guard guard;
+    private final RequestMetadata facts;
+    private final AccessGuard guard;
 
     /**
      * A change of a principal.
@@ -30,10 +30,10 @@ public final class GuardedPrincipals {
      * @param commit its entry
      * @param after the principal as it is now
      */
-    public record Changed(Commit commit, @Nullable Principal after) {}
+    public record ChangeResult(Commit commit, @Nullable Principal after) {}
 
-    GuardedPrincipals(Gate gate, Node node, RequestFacts facts, Guard guard) {
-        this.gate = gate;
+    GuardedPrincipals(CallerAuthenticator authenticator, Node node, RequestMetadata facts, AccessGuard guard) {
+        this.authenticator = authenticator;
         this.node = node;
         this.facts = facts;
         this.guard = guard;
@@ -58,23 +58,23 @@ public final class GuardedPrincipals {
         String author = guard.confirmAdmin();
         Principal added = password == null
                 ? node.principals().add(name, grants, author)
-                : node.principals().add(name, grants, password.toCharArray(), gate.passwordRounds(), author);
+                : node.principals().add(name, grants, password.toCharArray(), authenticator.passwordRounds(), author);
         guard.done("added principal " + added.id() + " " + added.grants());
         return added;
     }
 
     /** As {@link Principals#changeGrants}. */
-    public Changed changeGrants(String id, List<Grant> granted, List<Grant> revoked) throws IOException {
+    public ChangeResult changeGrants(String id, List<Grant> granted, List<Grant> revoked) throws IOException {
         Commit commit = node.principals().changeGrants(id, granted, revoked, guard.confirmAdmin());
         guard.done((granted.isEmpty() ? "revoked " + revoked + " from " : "granted " + granted + " to ") + id);
-        return new Changed(commit, node.principals().find(id));
+        return new ChangeResult(commit, node.principals().find(id));
     }
 
     /** As {@link Principals#remove}. */
-    public Changed remove(String id) throws IOException {
+    public ChangeResult remove(String id) throws IOException {
         Commit commit = node.principals().remove(id, guard.confirmAdmin());
         guard.done("removed principal " + id);
-        return new Changed(commit, node.principals().find(id));
+        return new ChangeResult(commit, node.principals().find(id));
     }
 
     /**
@@ -88,9 +88,10 @@ public final class GuardedPrincipals {
         if (own == null || !own.id().equals(id)) {
             caller.requireAdmin();
         } else if (!caller.isAdmin()) {
-            gate.prove(facts, own, current.get());
+            authenticator.prove(facts, own, current.get());
         }
-        Commit commit = node.principals().setPassword(id, password.toCharArray(), gate.passwordRounds(), caller.id());
+        Commit commit =
+                node.principals().setPassword(id, password.toCharArray(), authenticator.passwordRounds(), caller.id());
         guard.done("set the password of " + id);
         return commit;
     }

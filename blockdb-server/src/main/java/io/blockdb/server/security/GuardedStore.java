@@ -11,15 +11,15 @@ import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.service.At;
 import io.blockdb.service.Consistency;
-import io.blockdb.service.Detail;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -44,9 +44,9 @@ public final class GuardedStore implements HostedStore {
     private static final int ATTEMPTS_MAX = 20;
 
     private final HostedStore store;
-    private final Guard guard;
+    private final AccessGuard guard;
 
-    GuardedStore(HostedStore store, Guard guard) {
+    GuardedStore(HostedStore store, AccessGuard guard) {
         this.store = store;
         this.guard = guard;
     }
@@ -64,19 +64,19 @@ public final class GuardedStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Written> write(WriteBatch batch, Executor answers) {
+    public CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers) {
         return write(batch, answers, 1);
     }
 
     /** As {@link #write}, but refused if the caller's rights change meanwhile. So a later write cannot overtake it. */
-    public CompletableFuture<Written> writeOnce(WriteBatch batch, Executor answers) {
+    public CompletableFuture<WriteResult> writeOnce(WriteBatch batch, Executor answers) {
         return write(batch, answers, ATTEMPTS_MAX);
     }
 
-    private CompletableFuture<Written> write(WriteBatch batch, Executor answers, int attempt) {
+    private CompletableFuture<WriteResult> write(WriteBatch batch, Executor answers, int attempt) {
         return guard.current(Consistency.LINEARIZABLE, 0)
                 .thenCompose(current -> Task.start(() -> {
-                    Guard.Rights rights = guard.rights();
+                    AccessGuard.Rights rights = guard.rights();
                     boolean reads = check(rights.caller(), batch);
                     if (rights.basis().isEmpty()) {
                         return store.write(batch.author(rights.caller().id()), answers);
@@ -85,7 +85,7 @@ public final class GuardedStore implements HostedStore {
                     conditions.addAll(batch.conditions());
                     WriteBatch own = batch.withConditions(conditions)
                             .author(rights.caller().id());
-                    CompletableFuture<Written> written = store.write(own, answers)
+                    CompletableFuture<WriteResult> written = store.write(own, answers)
                             .exceptionallyCompose(failure -> isOnRights(failure) && attempt < ATTEMPTS_MAX
                                     ? write(batch, answers, attempt + 1)
                                     : CompletableFuture.failedFuture(reads ? failure : hidden(failure)));
@@ -121,7 +121,7 @@ public final class GuardedStore implements HostedStore {
     }
 
     /** A writer who may not read must not learn that it has guessed a stored value, unless it has written that itself. */
-    private Written ownRepetition(WriteBatch batch, Written existing) throws IOException {
+    private WriteResult ownRepetition(WriteBatch batch, WriteResult existing) throws IOException {
         if (!store.knowsRequest(batch)) {
             throw exists();
         }
@@ -145,7 +145,7 @@ public final class GuardedStore implements HostedStore {
     }
 
     /** What a write-once key has, compared with a value. */
-    public enum Stored {
+    public enum ValueComparison {
         /** The key is free. */
         NOTHING,
         /** The same value. */
@@ -162,32 +162,36 @@ public final class GuardedStore implements HostedStore {
      * Compares puts with what their keys have now. A writer who may not read gets a comparison only for its own entries.
      *
      * @param puts of one table
-     * @param lengths as in {@link At#announcing}. One value is read at a time
+     * @param lengths as in {@link ReadPoint#announcing}. One value is read at a time
      * @param goingOn called for each put; an exception that it throws ends the comparison
      */
-    public CompletableFuture<List<Stored>> compare(List<Operation.Put> puts, IntConsumer lengths, Runnable goingOn) {
-        return store.read(At.NOW.announcing(lengths))
+    public CompletableFuture<List<ValueComparison>> compare(
+            List<Operation.Put> puts, IntConsumer lengths, Runnable goingOn) {
+        return store.read(ReadPoint.NOW.announcing(lengths))
                 .thenCompose(moment -> guard.current(Consistency.LINEARIZABLE, 0)
                         .thenCompose(
                                 caller -> Task.later(guard.threads(), () -> compare(moment, caller, puts, goingOn))));
     }
 
-    private static List<Stored> compare(Moment moment, Caller caller, List<Operation.Put> puts, Runnable goingOn)
-            throws IOException {
-        List<Stored> stored = new ArrayList<>(puts.size());
+    private static List<ValueComparison> compare(
+            Moment moment, Caller caller, List<Operation.Put> puts, Runnable goingOn) throws IOException {
+        List<ValueComparison> stored = new ArrayList<>(puts.size());
         for (Operation.Put put : puts) {
             goingOn.run();
             caller.requireWrite(put.table());
             boolean reads = caller.mayRead(put.table());
-            Entry entry = moment.get(put.table(), put.key(), reads ? Detail.VALUE : Detail.AUTHOR);
+            Entry entry = moment.get(put.table(), put.key(), reads ? EntryDetail.VALUE : EntryDetail.AUTHOR);
             if (entry == null) {
-                stored.add(Stored.NOTHING);
+                stored.add(ValueComparison.NOTHING);
             } else if (entry.revision().state() == Revision.State.ERASED) {
-                stored.add(Stored.ERASED);
+                stored.add(ValueComparison.ERASED);
             } else if (reads || Objects.requireNonNull(entry.author()).id().equals(caller.id())) {
-                stored.add(Arrays.equals(entry.revision().value(), put.value()) ? Stored.SAME : Stored.OTHER);
+                stored.add(
+                        Arrays.equals(entry.revision().value(), put.value())
+                                ? ValueComparison.SAME
+                                : ValueComparison.OTHER);
             } else {
-                stored.add(Stored.HIDDEN);
+                stored.add(ValueComparison.HIDDEN);
             }
         }
         return stored;
@@ -198,8 +202,8 @@ public final class GuardedStore implements HostedStore {
     }
 
     @Override
-    public CompletableFuture<Moment> read(At at) {
-        At.Keys keys = at.keys();
+    public CompletableFuture<Moment> read(ReadPoint at) {
+        ReadPoint.Keys keys = at.keys();
         CompletableFuture<Moment> fixed = Task.start(() -> {
             if (keys != null && !guard.caller().mayAudit()) {
                 guard.caller().requireRead(keys.table());
@@ -243,7 +247,7 @@ public final class GuardedStore implements HostedStore {
     public Commit define(List<Operation> definitions, String author) throws IOException {
         Commit commit = store.define(definitions, guard.confirmAdmin());
         for (Operation definition : definitions) {
-            String what = commit.existing() ? null : forTheTrail(definition);
+            String what = commit.existing() ? null : auditDetail(definition);
             if (what != null) {
                 guard.done(what + " at sequence " + commit.sequence());
             }
@@ -252,7 +256,7 @@ public final class GuardedStore implements HostedStore {
     }
 
     /** Reasons and prefixes may name people, so only the ledger has them. */
-    private static @Nullable String forTheTrail(Operation definition) {
+    private static @Nullable String auditDetail(Operation definition) {
         if (definition instanceof Operation.PlaceHold place) {
             return "placed hold " + place.name();
         }
@@ -326,12 +330,12 @@ public final class GuardedStore implements HostedStore {
 
     /** The id of a transaction cannot be guessed, and its outcome names no key. */
     @Override
-    public @Nullable Ended outcome(String transaction) throws IOException {
+    public @Nullable EndedTransaction outcome(String transaction) throws IOException {
         return store.outcome(transaction);
     }
 
     @Override
-    public Ended abort(String transaction, String reason) throws IOException {
+    public EndedTransaction abort(String transaction, String reason) throws IOException {
         if (!Task.await(guard.confirm(Consistency.LINEARIZABLE, 0)).mayWriteAny()) {
             throw new ForbiddenException("aborting a transaction writes to the ledger: this requires the role writer");
         }

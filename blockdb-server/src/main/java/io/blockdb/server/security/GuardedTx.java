@@ -6,12 +6,12 @@ import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.RefusedException;
 import io.blockdb.service.Consistency;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ScanCursor;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,9 +35,9 @@ public final class GuardedTx implements Tx {
 
     private final Set<TableName> read = new HashSet<>();
     private final Set<TableName> written = new HashSet<>();
-    private Guard guard;
+    private AccessGuard guard;
 
-    GuardedTx(Tx transaction, boolean readOnly, boolean spread, Guard guard) {
+    GuardedTx(Tx transaction, boolean readOnly, boolean spread, AccessGuard guard) {
         this.readOnly = readOnly;
         this.transaction = transaction;
         this.spread = spread;
@@ -45,7 +45,7 @@ public final class GuardedTx implements Tx {
     }
 
     /** Goes on with the credentials of another request. */
-    public void continueAs(Guard next) {
+    public void continueAs(AccessGuard next) {
         this.guard = next;
     }
 
@@ -82,7 +82,7 @@ public final class GuardedTx implements Tx {
     }
 
     @Override
-    public @Nullable Entry get(TableName table, byte[] key, Detail detail) throws IOException {
+    public @Nullable Entry get(TableName table, byte[] key, EntryDetail detail) throws IOException {
         beforeRead(table);
         Entry entry = transaction.get(table, key, detail);
         Caller caller = afterRead(table);
@@ -91,9 +91,9 @@ public final class GuardedTx implements Tx {
 
     /** The cluster is asked once. Each further step is checked with what this member knows. */
     @Override
-    public Entries scan(TableName table, KeyRange range, Detail detail) throws IOException {
+    public ScanCursor scan(TableName table, KeyRange range, EntryDetail detail) throws IOException {
         beforeRead(table);
-        Entries entries = transaction.scan(table, range, detail);
+        ScanCursor entries = transaction.scan(table, range, detail);
         try {
             Caller unused = afterRead(table);
         } catch (IOException | RuntimeException e) {
@@ -118,7 +118,7 @@ public final class GuardedTx implements Tx {
         } catch (DuplicateKeyException e) {
             throw GuardedStore.exists();
         }
-        Entry now = transaction.get(table, key, Detail.VALUE);
+        Entry now = transaction.get(table, key, EntryDetail.VALUE);
         if (now != null && now.revision().sequence() >= 0) {
             throw GuardedStore.exists();
         }
@@ -145,14 +145,14 @@ public final class GuardedTx implements Tx {
 
     /** @param more is empty for a face; the conditions on the caller's own rights are added */
     @Override
-    public CompletableFuture<@Nullable Written> commit(List<Condition.Unchanged> more, Executor answers)
+    public CompletableFuture<@Nullable WriteResult> commit(List<Condition.Unchanged> more, Executor answers)
             throws IOException {
         if (written.isEmpty() || guard.caller().principal() == null) {
             return transaction.commit(more, answers);
         }
         return guard.current(Consistency.LINEARIZABLE, 0)
                 .thenCompose(current -> Task.start(() -> {
-                    Guard.Rights rights = check();
+                    AccessGuard.Rights rights = check();
                     List<Condition.Unchanged> all = new ArrayList<>(rights.basis());
                     all.addAll(more);
                     return transaction.commit(all, answers);
@@ -163,8 +163,8 @@ public final class GuardedTx implements Tx {
                 });
     }
 
-    private Guard.Rights check() throws IOException {
-        Guard.Rights rights = guard.rights();
+    private AccessGuard.Rights check() throws IOException {
+        AccessGuard.Rights rights = guard.rights();
         written.forEach(rights.caller()::requireWrite);
         read.forEach(rights.caller()::requireRead);
         return rights;
@@ -172,7 +172,7 @@ public final class GuardedTx implements Tx {
 
     private Throwable explained(Throwable failure) throws IOException {
         if (GuardedStore.isOnRights(failure)) {
-            Guard.Rights unused = check();
+            AccessGuard.Rights unused = check();
             return new RefusedException(
                     RefusedException.Reason.CONDITION_FAILED,
                     List.of(),

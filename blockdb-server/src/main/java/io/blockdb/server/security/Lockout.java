@@ -112,7 +112,7 @@ final class Lockout {
     }
 
     /** Forgets some of the failures under a name. */
-    synchronized void forgive(String name, int count, Instant now) {
+    synchronized void reduceFailures(String name, int count, Instant now) {
         Failures known = count == 0 ? null : known(name, now);
         if (known != null && known.count() > count) {
             failures.put(name, known.less(count, known.countedAt()));

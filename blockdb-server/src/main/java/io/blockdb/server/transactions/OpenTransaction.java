@@ -21,7 +21,7 @@ final class OpenTransaction {
     final long openings;
 
     final GuardedTx transaction;
-    final CountedTx counted;
+    final MeteredTx counted;
 
     /** Completed when the transaction has ended. */
     final CompletableFuture<Void> end = new CompletableFuture<>();
@@ -36,7 +36,7 @@ final class OpenTransaction {
     @GuardedBy("this")
     private @Nullable String doom;
 
-    OpenTransaction(String id, String author, long openings, GuardedTx transaction, CountedTx counted) {
+    OpenTransaction(String id, String author, long openings, GuardedTx transaction, MeteredTx counted) {
         this.id = id;
         this.author = author;
         this.openings = openings;
@@ -66,7 +66,7 @@ final class OpenTransaction {
     }
 
     /** Has the transaction aborted. Returns whether the caller must do it; otherwise the request in progress will. */
-    synchronized boolean doom(String reason) {
+    synchronized boolean requestAbort(String reason) {
         if (doom != null) {
             return false;
         }

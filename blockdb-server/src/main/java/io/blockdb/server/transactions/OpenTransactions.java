@@ -6,8 +6,8 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.locks.LockInfo;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.Caller;
-import io.blockdb.server.security.Guard;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.ErrorCode;
@@ -16,7 +16,7 @@ import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.StoreException;
 import io.blockdb.service.Task;
 import io.blockdb.service.Tx;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -72,17 +72,17 @@ public final class OpenTransactions implements AutoCloseable {
     private final Map<String, OpenTransaction> open = new ConcurrentHashMap<>();
 
     /** How transactions ended that are not in the ledger. */
-    private final Map<String, Fate> ended = Collections.synchronizedMap(new LinkedHashMap<>() {
+    private final Map<String, EndRecord> ended = Collections.synchronizedMap(new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Fate> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, EndRecord> eldest) {
             return size() > ENDED_MAX;
         }
     });
 
     /** @param reason why it was aborted, which may name a key; an empty text if it only read */
-    private record Fate(String author, String reason) {}
+    private record EndRecord(String author, String reason) {}
 
     /**
      * A request in a transaction.
@@ -92,7 +92,7 @@ public final class OpenTransactions implements AutoCloseable {
     @FunctionalInterface
     public interface Work<T> {
         /** Starts it. The transaction is free for the next request when the future completes. */
-        CompletableFuture<T> in(CountedTx transaction) throws IOException;
+        CompletableFuture<T> in(MeteredTx transaction) throws IOException;
     }
 
     /** No transactions so far. */
@@ -131,7 +131,7 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /** Begins a transaction, and completes with its id. It is aborted after a while. */
-    public CompletableFuture<String> begin(Guard guard, Duration timeout, boolean readOnly) {
+    public CompletableFuture<String> begin(AccessGuard guard, Duration timeout, boolean readOnly) {
         byte[] bytes = new byte[RANDOM_BYTES];
         random.nextBytes(bytes);
         String id = node.nodeId() + "~" + HexFormat.of().formatHex(bytes);
@@ -146,7 +146,7 @@ public final class OpenTransactions implements AutoCloseable {
                                     ErrorCode.BUSY,
                                     "this server already has " + OPEN_MAX + " open transactions, the maximum");
                         }
-                        CountedTx counted = new CountedTx(begun, begun.readOnly(), limits, memory);
+                        MeteredTx counted = new MeteredTx(begun, begun.readOnly(), limits, memory);
                         add(new OpenTransaction(id, guard.caller().id(), openings, begun, counted), timeout);
                         return id;
                     } catch (RuntimeException e) {
@@ -169,7 +169,7 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /** Does a request in a transaction. A deadlock aborts the transaction. */
-    public <T> CompletableFuture<T> inside(Guard guard, String id, Work<T> work) {
+    public <T> CompletableFuture<T> inside(AccessGuard guard, String id, Work<T> work) {
         return Task.later(threads, () -> enter(guard, id, false))
                 .thenCompose(held -> Task.start(() -> work.in(held.counted)).whenComplete((result, failure) -> {
                     if (failure != null && ErrorCode.of(failure) == ErrorCode.DEADLOCK) {
@@ -180,7 +180,7 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /** The transaction, for this request alone. */
-    private OpenTransaction enter(Guard guard, String id, boolean toCommit) throws IOException {
+    private OpenTransaction enter(AccessGuard guard, String id, boolean toCommit) throws IOException {
         OpenTransaction held = open(guard, id);
         if (held == null) {
             throw end(guard, id).refusal();
@@ -194,7 +194,7 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /** The transaction if it is open, or null. */
-    private @Nullable OpenTransaction open(Guard guard, String id) throws IOException {
+    private @Nullable OpenTransaction open(AccessGuard guard, String id) throws IOException {
         BlockDb unused = node.database(); // Without one, nothing can be said.
         OpenTransaction held = open.get(id);
         if (held == null) {
@@ -208,7 +208,7 @@ public final class OpenTransactions implements AutoCloseable {
         return held;
     }
 
-    private static void checkOwner(Guard guard, String author, String id) throws IOException {
+    private static void checkOwner(AccessGuard guard, String author, String id) throws IOException {
         Caller caller = guard.now();
         if (!author.equals(caller.id()) && !caller.isAdmin()) {
             throw unknown(id);
@@ -216,22 +216,22 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /** How a transaction has ended; empty while it is open here. If that is not certain, it is aborted now. */
-    public CompletableFuture<Optional<End>> state(Guard guard, String id) {
+    public CompletableFuture<Optional<TransactionEnd>> state(AccessGuard guard, String id) {
         return Task.later(threads, () -> open(guard, id) == null ? Optional.of(end(guard, id)) : Optional.empty());
     }
 
     /** As {@link #state}, for a transaction of another server, which does not answer. */
-    public CompletableFuture<End> lost(Guard guard, String id) {
+    public CompletableFuture<TransactionEnd> lost(AccessGuard guard, String id) {
         return Task.later(threads, () -> end(guard, id));
     }
 
-    private End end(Guard guard, String id) throws IOException {
-        Fate fate = ended.get(id);
+    private TransactionEnd end(AccessGuard guard, String id) throws IOException {
+        EndRecord fate = ended.get(id);
         if (fate != null) {
             checkOwner(guard, fate.author, id);
         }
         if (fate != null && !fate.reason.equals(IN_DOUBT)) {
-            return End.without(fate.reason);
+            return TransactionEnd.without(fate.reason);
         }
         GuardedStore store = guard.store();
         boolean alone = fate == null && node.shards() == null && node.clusterRole() == null;
@@ -240,19 +240,19 @@ public final class OpenTransactions implements AutoCloseable {
                 : fate == null ? "the server that had it was restarted or does not answer" : fate.reason;
         // A caller who may not write has no commit under way, and must not make the ledger grow.
         if (alone || !Task.await(guard.confirm(Consistency.LINEARIZABLE, 0)).mayWriteAny()) {
-            HostedStore.Ended known = store.outcome(id);
-            return known == null ? End.without(reason) : End.of(known);
+            HostedStore.EndedTransaction known = store.outcome(id);
+            return known == null ? TransactionEnd.without(reason) : TransactionEnd.of(known);
         }
-        return End.of(store.abort(id, reason));
+        return TransactionEnd.of(store.abort(id, reason));
     }
 
     /** Commits a transaction. A repeated commit gets the same answer. */
-    public CompletableFuture<End> commit(Guard guard, String id) {
+    public CompletableFuture<TransactionEnd> commit(AccessGuard guard, String id) {
         return Task.startIn(threads, () -> {
             if (open(guard, id) != null) {
                 return commit(enter(guard, id, true));
             }
-            End end = end(guard, id);
+            TransactionEnd end = end(guard, id);
             if (!end.committed()) {
                 throw end.refusal();
             }
@@ -260,8 +260,8 @@ public final class OpenTransactions implements AutoCloseable {
         });
     }
 
-    private CompletableFuture<End> commit(OpenTransaction held) throws IOException {
-        CompletableFuture<@Nullable Written> committed;
+    private CompletableFuture<TransactionEnd> commit(OpenTransaction held) throws IOException {
+        CompletableFuture<@Nullable WriteResult> committed;
         try {
             committed = held.transaction.commit(List.of(), threads);
         } catch (IOException | RuntimeException e) {
@@ -271,11 +271,11 @@ public final class OpenTransactions implements AutoCloseable {
         }
         return committed
                 .whenComplete((written, failure) ->
-                        forget(held, failure != null ? fate(Task.cause(failure)) : written == null ? "" : null))
-                .thenApply(written -> written == null ? End.without("") : End.of(written));
+                        forget(held, failure != null ? abortReason(Task.cause(failure)) : written == null ? "" : null))
+                .thenApply(written -> written == null ? TransactionEnd.without("") : TransactionEnd.of(written));
     }
 
-    private static @Nullable String fate(Throwable failure) {
+    private static @Nullable String abortReason(Throwable failure) {
         if (failure instanceof OutcomeUnknownException) {
             return IN_DOUBT;
         }
@@ -285,13 +285,13 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /** Rolls a transaction back. That can be repeated. */
-    public CompletableFuture<End> rollback(Guard guard, String id) {
+    public CompletableFuture<TransactionEnd> rollback(AccessGuard guard, String id) {
         return Task.later(threads, () -> {
             OpenTransaction held = open(guard, id);
             if (held != null) {
                 abort(held, "it was rolled back");
             }
-            End end = held == null ? end(guard, id) : End.without("it was rolled back");
+            TransactionEnd end = held == null ? end(guard, id) : TransactionEnd.without("it was rolled back");
             if (end.committed()) {
                 throw end.refusal();
             }
@@ -300,7 +300,7 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /** What the transactions of this server have locked, and what they wait for. */
-    public List<LockInfo> locks(Guard guard) throws IOException {
+    public List<LockInfo> locks(AccessGuard guard) throws IOException {
         guard.now().requireAdmin();
         return node.database().transactions().locks(LOCKS_MAX);
     }
@@ -317,7 +317,7 @@ public final class OpenTransactions implements AutoCloseable {
      * may still succeed.
      */
     private boolean tryAbort(OpenTransaction held, String reason) {
-        if (held.doom(reason)) {
+        if (held.requestAbort(reason)) {
             held.transaction.rollback();
             forget(held, reason);
         }
@@ -334,10 +334,10 @@ public final class OpenTransactions implements AutoCloseable {
         }
     }
 
-    /** @param reason as in {@link Fate}; null if the ledger says how the transaction has ended */
+    /** @param reason as in {@link EndRecord}; null if the ledger says how the transaction has ended */
     private void forget(OpenTransaction held, @Nullable String reason) {
         if (reason != null) {
-            ended.put(held.id, new Fate(held.author, reason));
+            ended.put(held.id, new EndRecord(held.author, reason));
         }
         if (open.remove(held.id, held)) {
             held.counted.close();

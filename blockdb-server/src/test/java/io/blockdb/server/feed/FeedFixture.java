@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A database with a feed. */
 final class FeedFixture implements AutoCloseable {
-    static final Rights EVERYTHING = table -> Rights.Extent.WITH_VALUE;
+    static final FeedRights EVERYTHING = table -> FeedRights.EntryVisibility.WITH_VALUE;
 
     private final Path directory;
     private final Options options;
@@ -90,30 +90,30 @@ final class FeedFixture implements AutoCloseable {
     }
 
     /** Watches with the right to see everything. */
-    Wire watch(Selection selection, long from) throws Exception {
-        return watch(new WatchRequest(selection, EVERYTHING, EventText.TEXT, from, null), Wire.open());
+    Wire watch(WatchFilter selection, long from) throws Exception {
+        return watch(new WatchParameters(selection, EVERYTHING, SseFormat.TEXT, from, null), Wire.open());
     }
 
-    Wire watch(WatchRequest request, Wire wire) throws Exception {
+    Wire watch(WatchParameters request, Wire wire) throws Exception {
         feed.watch(request, () -> wire);
         return wire;
     }
 
     /** Continues after an event id. */
-    Wire resume(Selection selection, String id) throws Exception {
-        return watch(new WatchRequest(selection, EVERYTHING, EventText.TEXT, -1, id), Wire.open());
+    Wire resume(WatchFilter selection, String id) throws Exception {
+        return watch(new WatchParameters(selection, EVERYTHING, SseFormat.TEXT, -1, id), Wire.open());
     }
 
-    static Selection key(String key) {
-        return Selection.ofKey(TableName.DEFAULT, key.getBytes(UTF_8));
+    static WatchFilter key(String key) {
+        return WatchFilter.ofKey(TableName.DEFAULT, key.getBytes(UTF_8));
     }
 
-    static Selection prefix(String prefix) {
-        return Selection.ofPrefix(TableName.DEFAULT, prefix.getBytes(UTF_8));
+    static WatchFilter prefix(String prefix) {
+        return WatchFilter.ofPrefix(TableName.DEFAULT, prefix.getBytes(UTF_8));
     }
 
-    static Selection table() {
-        return Selection.ofTable(TableName.DEFAULT);
+    static WatchFilter table() {
+        return WatchFilter.ofTable(TableName.DEFAULT);
     }
 
     /** The sequence numbers of a selection's entries from a position on, read directly from the ledger. */

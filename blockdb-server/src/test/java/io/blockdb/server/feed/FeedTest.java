@@ -108,7 +108,7 @@ final class FeedTest {
     void showsBytesThatAreNoTextInBase64AndDeletesAndExpiry() throws Exception {
         try (FeedFixture db = FeedFixture.in(directory)) {
             db.database().createTable(EVENTS, TablePolicy.VERSIONED, false);
-            Wire wire = db.watch(Selection.ofTable(EVENTS), -1);
+            Wire wire = db.watch(WatchFilter.ofTable(EVENTS), -1);
             db.database().put(EVENTS, "k".getBytes(UTF_8), new byte[] {(byte) 0xff, 0});
             db.database().delete(EVENTS, "k".getBytes(UTF_8));
             long expires = System.currentTimeMillis() * 1000 + 3_600_000_000L;
@@ -135,7 +135,7 @@ final class FeedTest {
             long erasure = db.database()
                     .erase(EVENTS, new byte[] {'k'}, sequence, "asked for", "")
                     .sequence();
-            Received received = db.watch(Selection.ofTable(EVENTS), 0).awaitEvents(1);
+            Received received = db.watch(WatchFilter.ofTable(EVENTS), 0).awaitEvents(1);
             assertTrue(
                     received.events().get(0).data().contains("\"value\":null,\"erasure_sequence\":" + erasure),
                     received.events().get(0)::data);
@@ -147,11 +147,13 @@ final class FeedTest {
         try (FeedFixture db = FeedFixture.in(directory)) {
             TableName secret = TableName.of("secret");
             TableName open = TableName.of("open");
-            Rights rights = table -> table.equals(secret)
-                    ? Rights.Extent.NOTHING
-                    : table.equals(open) ? Rights.Extent.WITH_VALUE : Rights.Extent.WITHOUT_VALUE;
+            FeedRights rights = table -> table.equals(secret)
+                    ? FeedRights.EntryVisibility.NOTHING
+                    : table.equals(open)
+                            ? FeedRights.EntryVisibility.WITH_VALUE
+                            : FeedRights.EntryVisibility.WITHOUT_VALUE;
             Wire wire = db.watch(
-                    new WatchRequest(Selection.ofAllTables(), rights, EventText.BASE64, -1, null), Wire.open());
+                    new WatchParameters(WatchFilter.ofAllTables(), rights, SseFormat.BASE64, -1, null), Wire.open());
             db.database().put(secret, new byte[] {1}, new byte[] {1});
             db.database().createTable(EVENTS, TablePolicy.VERSIONED, false);
             db.database().put(EVENTS, new byte[] {2}, new byte[] {2});
@@ -185,7 +187,8 @@ final class FeedTest {
     }
 
     private static Reason refused(FeedFixture db, long from, @Nullable String id) {
-        WatchRequest request = new WatchRequest(FeedFixture.table(), FeedFixture.EVERYTHING, EventText.TEXT, from, id);
+        WatchParameters request =
+                new WatchParameters(FeedFixture.table(), FeedFixture.EVERYTHING, SseFormat.TEXT, from, id);
         return assertThrows(
                         WatchRefusedException.class,
                         () -> db.feed.watch(request, () -> {
@@ -292,7 +295,7 @@ final class FeedTest {
                 db.database().write(batch);
             }
             List<Long> expected = db.expected(0, entry -> new String(entry.key(), UTF_8).equals("k210"));
-            Wire wire = db.watch(Selection.ofKey(EVENTS, "k210".getBytes(UTF_8)), 0);
+            Wire wire = db.watch(WatchFilter.ofKey(EVENTS, "k210".getBytes(UTF_8)), 0);
             db.database().put(EVENTS, "k210".getBytes(UTF_8), new byte[] {2});
             Received received = wire.awaitEvents(expected.size() + 1);
             assertEquals(expected, received.sequences().subList(0, expected.size()));
@@ -313,10 +316,10 @@ final class FeedTest {
         FeedLimits limits = new FeedLimits(
                 10, 64 << 10, 1 << 20, Duration.ofSeconds(60), Duration.ofSeconds(60), Duration.ofMillis(1), 1);
         AtomicBoolean may = new AtomicBoolean(true);
-        Rights rights = new Rights() {
+        FeedRights rights = new FeedRights() {
             @Override
-            public Extent of(TableName table) {
-                return Extent.WITH_VALUE;
+            public EntryVisibility of(TableName table) {
+                return EntryVisibility.WITH_VALUE;
             }
 
             @Override
@@ -326,7 +329,7 @@ final class FeedTest {
         };
         try (FeedFixture db = FeedFixture.in(directory, limits)) {
             Wire revoked =
-                    db.watch(new WatchRequest(FeedFixture.table(), rights, EventText.TEXT, -1, null), Wire.open());
+                    db.watch(new WatchParameters(FeedFixture.table(), rights, SseFormat.TEXT, -1, null), Wire.open());
             Wire other = db.watch(FeedFixture.table(), -1);
             db.put("a", "1");
             revoked.awaitEvents(1);

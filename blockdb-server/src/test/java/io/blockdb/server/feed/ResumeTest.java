@@ -53,7 +53,7 @@ final class ResumeTest {
         private final FeedFixture db;
         private final Random random;
         private final ExecutorService answers;
-        private final Selection selection;
+        private final WatchFilter selection;
         private final Predicate<LedgerEntries> selected;
         private final long from;
         private final List<Long> told = new ArrayList<>();
@@ -68,20 +68,20 @@ final class ResumeTest {
             TableName table = random.nextBoolean() ? VERSIONED : TableName.DEFAULT;
             switch (random.nextInt(4)) {
                 case 0 -> {
-                    selection = Selection.ofKey(VERSIONED, key.getBytes(UTF_8));
+                    selection = WatchFilter.ofKey(VERSIONED, key.getBytes(UTF_8));
                     selected = entry -> entry.table().equals(VERSIONED) && new String(entry.key(), UTF_8).equals(key);
                 }
                 case 1 -> {
-                    selection = Selection.ofPrefix(table, prefix.getBytes(UTF_8));
+                    selection = WatchFilter.ofPrefix(table, prefix.getBytes(UTF_8));
                     selected =
                             entry -> entry.table().equals(table) && new String(entry.key(), UTF_8).startsWith(prefix);
                 }
                 case 2 -> {
-                    selection = Selection.ofTable(table);
+                    selection = WatchFilter.ofTable(table);
                     selected = entry -> entry.table().equals(table);
                 }
                 default -> {
-                    selection = Selection.ofAllTables();
+                    selection = WatchFilter.ofAllTables();
                     selected = entry -> !entry.table().isSystem();
                 }
             }
@@ -116,7 +116,8 @@ final class ResumeTest {
             Wire wire = random.nextInt(3) == 0 ? Wire.breaking(Runnable::run, bytes) : Wire.breaking(answers, bytes);
             try {
                 db.watch(
-                        new WatchRequest(selection, FeedFixture.EVERYTHING, EventText.TEXT, id == null ? from : -1, id),
+                        new WatchParameters(
+                                selection, FeedFixture.EVERYTHING, SseFormat.TEXT, id == null ? from : -1, id),
                         wire);
             } catch (WatchRefusedException e) {
                 boolean early = e.reason() == Reason.BEYOND_THE_END && id == null;

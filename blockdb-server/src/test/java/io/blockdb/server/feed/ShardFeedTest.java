@@ -68,8 +68,8 @@ class ShardFeedTest {
                 refusals.incrementAndGet();
                 throw new NotServedException("shard " + shard + " is down");
             }
-            R result =
-                    call.on(new LedgerPages(new LedgerFeed(databases.get(shard).engine())));
+            R result = call.on(
+                    new FeedPageReader(new LedgerFeed(databases.get(shard).engine())));
             reads.addAndGet(result instanceof ShardSource.Page ? 1 : 0);
             return result;
         }
@@ -114,24 +114,24 @@ class ShardFeedTest {
         }
     }
 
-    private static WatchRequest request(Selection selection, long from) {
-        return new WatchRequest(selection, FeedFixture.EVERYTHING, EventText.TEXT, from, null);
+    private static WatchParameters request(WatchFilter selection, long from) {
+        return new WatchParameters(selection, FeedFixture.EVERYTHING, SseFormat.TEXT, from, null);
     }
 
-    private static WatchRequest after(@Nullable String id) {
-        return new WatchRequest(FeedFixture.table(), FeedFixture.EVERYTHING, EventText.TEXT, 0, id);
+    private static WatchParameters after(@Nullable String id) {
+        return new WatchParameters(FeedFixture.table(), FeedFixture.EVERYTHING, SseFormat.TEXT, 0, id);
     }
 
-    private Wire watch(WatchRequest request) throws Exception {
+    private Wire watch(WatchParameters request) throws Exception {
         return watch(request, Wire.open());
     }
 
-    private Wire watch(WatchRequest request, Wire wire) throws Exception {
+    private Wire watch(WatchParameters request, Wire wire) throws Exception {
         feed.watch(request, () -> wire);
         return wire;
     }
 
-    private Reason refused(WatchRequest request) {
+    private Reason refused(WatchParameters request) {
         return assertThrows(WatchRefusedException.class, () -> watch(request)).reason();
     }
 
@@ -187,7 +187,7 @@ class ShardFeedTest {
         put(1, "old");
         List<Wire> wires = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
-            wires.add(watch(request(Selection.ofAllTables(), -1)));
+            wires.add(watch(request(WatchFilter.ofAllTables(), -1)));
         }
         put(1, "new");
         wires.forEach(wire -> assertEquals(List.of("new"), keys(wire, 1)));
@@ -247,8 +247,8 @@ class ShardFeedTest {
     void aValueInATailIsNotSentAfterItsErasure() throws Exception {
         BlockDb database = databases.get(1);
         database.createTable(VERSIONS, TablePolicy.VERSIONED, true);
-        Wire fast = watch(request(Selection.ofAllTables(), -1));
-        Wire slow = watch(request(Selection.ofAllTables(), -1), Wire.stuck());
+        Wire fast = watch(request(WatchFilter.ofAllTables(), -1));
+        Wire slow = watch(request(WatchFilter.ofAllTables(), -1), Wire.stuck());
         database.put(bytes("fills the buffer"), new byte[100_000]);
         long sequence = database.put(VERSIONS, bytes("k"), bytes("secret")).sequence();
         assertTrue(fast.awaitEvents(2).events().get(1).data().contains("secret"));
@@ -272,9 +272,10 @@ class ShardFeedTest {
     @Test
     void rightsDecideWhatEachWatcherSees() throws Exception {
         databases.get(2).createTable(VERSIONS, TablePolicy.VERSIONED, true);
-        Rights few = table -> table.equals(VERSIONS) ? Rights.Extent.NOTHING : Rights.Extent.WITHOUT_VALUE;
-        Wire all = watch(request(Selection.ofAllTables(), -1));
-        Wire limited = watch(new WatchRequest(Selection.ofAllTables(), few, EventText.TEXT, -1, null));
+        FeedRights few = table ->
+                table.equals(VERSIONS) ? FeedRights.EntryVisibility.NOTHING : FeedRights.EntryVisibility.WITHOUT_VALUE;
+        Wire all = watch(request(WatchFilter.ofAllTables(), -1));
+        Wire limited = watch(new WatchParameters(WatchFilter.ofAllTables(), few, SseFormat.TEXT, -1, null));
         databases.get(2).put(VERSIONS, bytes("hidden"), bytes("v"));
         put(2, "shown");
         assertTrue(all.awaitEvents(2).events().get(1).data().contains("\"value\":\"shown\""));

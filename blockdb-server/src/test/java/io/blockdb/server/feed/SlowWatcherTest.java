@@ -30,11 +30,11 @@ final class SlowWatcherTest {
         return new FeedLimits(1000, BYTES_EACH, BYTES_IN_ALL, Duration.ofSeconds(60), stall, Duration.ofSeconds(60), 2);
     }
 
-    private static WatchRequest all(FeedFixture db) {
-        return new WatchRequest(
+    private static WatchParameters all(FeedFixture db) {
+        return new WatchParameters(
                 FeedFixture.table(),
                 FeedFixture.EVERYTHING,
-                EventText.TEXT,
+                SseFormat.TEXT,
                 db.ledger().entries(),
                 null);
     }

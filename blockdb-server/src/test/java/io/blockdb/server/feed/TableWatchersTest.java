@@ -27,13 +27,17 @@ final class TableWatchersTest {
         public void sent(Watcher watcher) {}
 
         @Override
-        public void gone(Watcher watcher) {}
+        public void onClosed(Watcher watcher) {}
     }
 
-    private static Watcher watcher(Selection selection) {
-        WatchRequest request = new WatchRequest(selection, FeedFixture.EVERYTHING, EventText.TEXT, -1, null);
+    private static Watcher watcher(WatchFilter selection) {
+        WatchParameters request = new WatchParameters(selection, FeedFixture.EVERYTHING, SseFormat.TEXT, -1, null);
         return new Watcher(
-                request, Wire.open(), new HeapRoom(1, MemoryBudget.ofHeap().forRequest()), 1, new Nobody());
+                request,
+                Wire.open(),
+                new FeedMemoryBudget(1, MemoryBudget.ofHeap().forRequest()),
+                1,
+                new Nobody());
     }
 
     private static byte[] bytes(Random random, int lengthMax) {
@@ -44,7 +48,7 @@ final class TableWatchersTest {
         return bytes;
     }
 
-    private static boolean takes(Selection selection, byte[] key) {
+    private static boolean takes(WatchFilter selection, byte[] key) {
         byte @Nullable [] exact = selection.key();
         byte @Nullable [] prefix = selection.prefix();
         if (exact != null) {
@@ -67,7 +71,9 @@ final class TableWatchersTest {
                 } else {
                     byte[] bytes = bytes(random, 4);
                     Watcher added = watcher(
-                            random.nextBoolean() ? Selection.ofKey(TABLE, bytes) : Selection.ofPrefix(TABLE, bytes));
+                            random.nextBoolean()
+                                    ? WatchFilter.ofKey(TABLE, bytes)
+                                    : WatchFilter.ofPrefix(TABLE, bytes));
                     watchers.add(added);
                     there.add(added);
                 }

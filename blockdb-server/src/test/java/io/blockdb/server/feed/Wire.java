@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A connection in memory. Its other side reads immediately, later, or never, or the connection breaks. */
-final class Wire implements Outlet {
+final class Wire implements EventSink {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
     private final Executor answers;
@@ -21,7 +21,7 @@ final class Wire implements Outlet {
     private final int breaksAfter;
 
     private boolean stuck;
-    private @Nullable Written held;
+    private @Nullable WriteCallback held;
     private boolean ended;
     private boolean broken;
     private int largest;
@@ -51,7 +51,7 @@ final class Wire implements Outlet {
     }
 
     @Override
-    public void write(ByteBuffer bytes, Written answer) {
+    public void write(ByteBuffer bytes, WriteCallback answer) {
         Throwable failure = null;
         synchronized (this) {
             assertTrue(held == null, "two writes at a time");
@@ -75,19 +75,19 @@ final class Wire implements Outlet {
             notifyAll();
         }
         Throwable why = failure;
-        answers.execute(() -> answer.over(why));
+        answers.execute(() -> answer.onWriteComplete(why));
     }
 
     /** Lets the other side read again. */
     void unstick() {
-        Written answer;
+        WriteCallback answer;
         synchronized (this) {
             stuck = false;
             answer = held;
             held = null;
         }
         if (answer != null) {
-            answer.over(null);
+            answer.onWriteComplete(null);
         }
     }
 
@@ -99,7 +99,7 @@ final class Wire implements Outlet {
 
     @Override
     public void abort() {
-        Written answer;
+        WriteCallback answer;
         synchronized (this) {
             broken = true;
             answer = held;
@@ -107,7 +107,7 @@ final class Wire implements Outlet {
             notifyAll();
         }
         if (answer != null) {
-            answer.over(new IOException("broken off"));
+            answer.onWriteComplete(new IOException("broken off"));
         }
     }
 

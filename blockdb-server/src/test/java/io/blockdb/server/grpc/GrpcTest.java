@@ -222,7 +222,7 @@ final class GrpcTest extends GrpcContract {
     void theManualNamesEveryErrorCode() throws IOException {
         String manual = Files.readString(Path.of("../docs/grpc.md"));
         for (ErrorCode code : ErrorCode.values()) {
-            String status = io.blockdb.server.grpc.Status.of(new StoreException(code, "only a test"), false, "-")
+            String status = io.blockdb.server.grpc.GrpcStatus.of(new StoreException(code, "only a test"), false, "-")
                     .code()
                     .name();
             assertTrue(

@@ -179,15 +179,15 @@ class DocsTest {
         Answer browser = server.get("/", "Accept: text/html,application/xhtml+xml,*/*;q=0.8");
         assertEquals(303, browser.status(), browser::toString);
         Answer console = server.get("/" + browser.header("Location"));
-        assertEquals(WebFile.text("console/index.html"), console.body());
-        assertEquals(WebFile.POLICY, console.header("Content-Security-Policy"));
+        assertEquals(StaticFile.text("console/index.html"), console.body());
+        assertEquals(StaticFile.POLICY, console.header("Content-Security-Policy"));
     }
 
     @Test
     void theConsoleServesOnlyItsOwnFiles() throws IOException {
         for (String name : List.of("client/index.js", "client/verifier/state.js", "lit/lit-html.js")) {
             Answer answer = server.get("/console/" + name);
-            assertEquals(WebFile.text("console/" + name), answer.body());
+            assertEquals(StaticFile.text("console/" + name), answer.body());
             assertTrue(answer.header("Content-Type").startsWith("text/javascript"), answer::toString);
         }
         for (String name : List.of(

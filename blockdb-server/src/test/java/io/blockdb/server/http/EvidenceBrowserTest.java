@@ -10,9 +10,9 @@ import io.blockdb.db.Options;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.evidence.Evidence;
 import io.blockdb.evidence.EvidencePage;
+import io.blockdb.evidence.EvidenceRights;
+import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
-import io.blockdb.evidence.Selection;
-import io.blockdb.evidence.Sight;
 import io.blockdb.proof.VerifierKey;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -46,9 +46,10 @@ class EvidenceBrowserTest {
     /** The file of the table, in a page that is changed before it is sealed. */
     private static String file(BlockDb db, String addedToPage) throws Exception {
         byte[] empty = EvidencePage.current().around(List.of());
-        Hash page = Hash.of(WebFile.sha256(bytes(new String(empty, StandardCharsets.UTF_8) + addedToPage)));
-        Selection all = new Selection(TABLE, false, new byte[0]);
-        byte[] part = new EvidenceWriter(() -> db, EvidenceWriter.Cosigners.NONE, all, Sight.EVERYTHING, 1 << 20)
+        Hash page = Hash.of(StaticFile.sha256(bytes(new String(empty, StandardCharsets.UTF_8) + addedToPage)));
+        EvidenceSelection all = new EvidenceSelection(TABLE, false, new byte[0]);
+        byte[] part = new EvidenceWriter(
+                        () -> db, EvidenceWriter.Cosigners.NONE, all, EvidenceRights.EVERYTHING, 1 << 20)
                 .write(db.checkpoint(), List.of(), page, db.snapshot().timeMicros());
         return new String(EvidencePage.current().around(List.of(part)), StandardCharsets.UTF_8) + addedToPage;
     }

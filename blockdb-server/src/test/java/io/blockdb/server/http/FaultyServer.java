@@ -1,21 +1,21 @@
 package io.blockdb.server.http;
 
 import io.blockdb.db.Timings;
-import io.blockdb.server.anchors.Anchors;
-import io.blockdb.server.anchors.Witnesses;
+import io.blockdb.server.anchors.AnchorScheduler;
+import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
 import io.blockdb.server.http.routes.Api;
-import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.http.routes.MonitoringSources;
 import io.blockdb.server.ledgers.BackupTask;
-import io.blockdb.server.ledgers.Ledgers;
+import io.blockdb.server.ledgers.LedgerServices;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
-import io.blockdb.server.net.Traffic;
+import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.FaultyDisk;
-import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
@@ -53,24 +53,24 @@ final class FaultyServer implements AutoCloseable {
         MemoryBudget memory = MemoryBudget.ofHeap();
         this.feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
         this.transactions = new OpenTransactions(node, config.limits(), memory);
-        Anchors anchors = new Anchors(config, node, disk.environment(), List.of());
+        AnchorScheduler anchors = new AnchorScheduler(config, node, disk.environment(), List.of());
         this.http = new Api(
                         config,
                         node,
-                        new Gate(config.auth(), node, InstantSource.system()),
+                        new CallerAuthenticator(config.auth(), node, InstantSource.system()),
                         memory,
                         feed,
                         transactions,
-                        Ledgers.of(
+                        LedgerServices.of(
                                 node,
                                 anchors,
                                 InstantSource.system(),
                                 warnings,
                                 config.database().backupDir(),
                                 new BackupTask(node, config)),
-                        new Witnesses(config.witnessing(), disk.environment()),
-                        Traffic.of(config, metrics),
-                        new Monitoring(metrics, warnings, anchors, "1.2.3", System.nanoTime()),
+                        new WitnessSetup(config.witnessing(), disk.environment()),
+                        SharedPortResources.of(config, metrics),
+                        new MonitoringSources(metrics, warnings, anchors, "1.2.3", System.nanoTime()),
                         InstantSource.system())
                 .server(null, more, null)
                 .start();

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.server.http.RunningServer.Answer;
-import io.blockdb.server.http.json.PageCursor;
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.PaginationCursor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -121,8 +121,8 @@ class FormsTest {
     void cursorsOfSomethingElseAreRefused() throws IOException {
         ok(server.post("/api/v1/put", "{\"key\":\"a\",\"value\":\"1\"}"));
         String ledger = server.get("/api/v1/get/a").field("ledger_id");
-        PageCursor lost = new PageCursor(ledger, 99, 0, new byte[] {'a'});
-        PageCursor ofHistory = new PageCursor(ledger, -1, 1, new byte[0]);
+        PaginationCursor lost = new PaginationCursor(ledger, 99, 0, new byte[] {'a'});
+        PaginationCursor ofHistory = new PaginationCursor(ledger, -1, 1, new byte[0]);
         problem(400, "InvalidRequest", server.get("/api/v1/scan?cursor=" + lost.text()));
         problem(400, "InvalidRequest", server.get("/api/v1/scan?cursor=" + ofHistory.text()));
         problem(400, "InvalidRequest", server.get("/api/v1/history/a?cursor=" + lost.text()));
@@ -182,7 +182,7 @@ class FormsTest {
         problem(400, "InvalidRequest", server.raw("GET /\u0001 HTTP/1.1" + rest));
         problem(400, "InvalidRequest", server.raw("GET /../x HTTP/1.1" + rest));
         problem(417, "InvalidRequest", server.get("/health", "Expect: wonders"));
-        assertEquals(Problem.Kind.NOT_READY, Problem.Kind.of(503), "not that nothing can be written");
-        assertEquals(Problem.Kind.CONFLICT, Problem.Kind.of(409));
+        assertEquals(HttpProblem.Kind.NOT_READY, HttpProblem.Kind.of(503), "not that nothing can be written");
+        assertEquals(HttpProblem.Kind.CONFLICT, HttpProblem.Kind.of(409));
     }
 }

@@ -425,7 +425,7 @@ class OpenApiAnswersTest {
     private void broken(TrialServer server) throws IOException {
         server.fail(new UnavailableException("the database is being opened"), false);
         asking.everywhere(503, this::isLookedAt, request -> asJson(request));
-        Logger log = (Logger) LoggerFactory.getLogger(Problems.class);
+        Logger log = (Logger) LoggerFactory.getLogger(ProblemMapper.class);
         log.setLevel(Level.OFF);
         server.fail(new IllegalStateException("a mistake that a test makes"), false);
         asking.everywhere(500, this::isLookedAt, request -> asJson(request));

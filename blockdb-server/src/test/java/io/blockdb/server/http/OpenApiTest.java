@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.HttpProblem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -205,8 +205,9 @@ class OpenApiTest {
     void everyProblemIsDescribed() {
         Map<String, @Nullable Object> problem =
                 description.schemas().resolved(Map.of("$ref", "#/components/schemas/Problem/properties/error"));
-        List<String> names =
-                Stream.of(Problem.Kind.values()).map(Problem.Kind::error).toList();
+        List<String> names = Stream.of(HttpProblem.Kind.values())
+                .map(HttpProblem.Kind::error)
+                .toList();
         assertEquals(names, problem.get("enum"));
     }
 }

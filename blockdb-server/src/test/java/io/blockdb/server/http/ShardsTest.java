@@ -134,7 +134,7 @@ final class ShardsTest {
                         .field("error"));
         expect(412, member.post("/api/v1/put", put("large", 2, "other"), "If-None-Match: *"));
         assertEquals(
-                Problems.TYPE,
+                ProblemMapper.TYPE,
                 expect(404, member.get("/api/v1/get/" + key("none", 2) + "?table=none"))
                         .header("Content-Type"));
     }

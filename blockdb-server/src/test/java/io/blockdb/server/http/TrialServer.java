@@ -4,28 +4,28 @@ import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.DiskFullException;
-import io.blockdb.server.anchors.Anchors;
-import io.blockdb.server.anchors.Witnesses;
+import io.blockdb.server.anchors.AnchorScheduler;
+import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.feed.DatabaseSource;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
+import io.blockdb.server.feed.NodeFeedSource;
 import io.blockdb.server.grpc.GrpcServer;
-import io.blockdb.server.grpc.Services;
+import io.blockdb.server.grpc.GrpcServices;
 import io.blockdb.server.http.routes.Api;
-import io.blockdb.server.http.routes.Monitoring;
+import io.blockdb.server.http.routes.MonitoringSources;
 import io.blockdb.server.ledgers.BackupTask;
-import io.blockdb.server.ledgers.Ledgers;
+import io.blockdb.server.ledgers.LedgerServices;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
-import io.blockdb.server.net.Traffic;
+import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.EmbeddedNode;
-import io.blockdb.server.node.ErasedOn;
+import io.blockdb.server.node.MemberErasureStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.node.UnavailableException;
-import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
@@ -120,7 +120,7 @@ public final class TrialServer implements AutoCloseable {
                         return new ClusterHealth(List.of(new ClusterHealth.Problem(0, "node2", "it is away")), true, 0);
                     }
                     if (changesMembers && method.getName().equals("awaitErased")) {
-                        return List.of(new ErasedOn("node2", true, true, true));
+                        return List.of(new MemberErasureStatus("node2", true, true, true));
                     }
                     if (Set.of("store", "ledger").contains(method.getName())) {
                         return InvocationHandler.invokeDefault(self, method, arguments);
@@ -136,29 +136,29 @@ public final class TrialServer implements AutoCloseable {
         all.put("database.data_dir", directory.toString());
         ServerConfig config = ServerConfig.of(all);
         InstantSource clock = InstantSource.system();
-        Gate gate = new Gate(config.auth(), failing, clock);
+        CallerAuthenticator authenticator = new CallerAuthenticator(config.auth(), failing, clock);
         Warnings warnings = new Warnings();
         metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
-        feed = new Feed(new DatabaseSource(failing), FeedLimits.of(config.limits()));
-        Anchors anchors = new Anchors(config, failing, Environment.system(), List.of());
-        Monitoring monitoring = new Monitoring(metrics, warnings, anchors, "1.2.3", System.nanoTime());
+        feed = new Feed(new NodeFeedSource(failing), FeedLimits.of(config.limits()));
+        AnchorScheduler anchors = new AnchorScheduler(config, failing, Environment.system(), List.of());
+        MonitoringSources monitoring = new MonitoringSources(metrics, warnings, anchors, "1.2.3", System.nanoTime());
 
         transactions = new OpenTransactions(failing, config.limits(), memory);
-        Witnesses witnesses = new Witnesses(config.witnessing(), Environment.system());
-        Ledgers ledgers = Ledgers.of(
+        WitnessSetup witnesses = new WitnessSetup(config.witnessing(), Environment.system());
+        LedgerServices ledgers = LedgerServices.of(
                 failing, anchors, clock, warnings, config.database().backupDir(), new BackupTask(failing, config));
-        Traffic traffic = Traffic.of(config, metrics);
+        SharedPortResources traffic = SharedPortResources.of(config, metrics);
         grpc = new GrpcServer(
                 config,
                 traffic,
                 failing,
-                gate,
+                authenticator,
                 memory,
-                new Services(config, failing, feed, transactions, ledgers.proofs(), traffic.limits()));
+                new GrpcServices(config, failing, feed, transactions, ledgers.proofs(), traffic.limits()));
         http = new Api(
                         config,
                         failing,
-                        gate,
+                        authenticator,
                         memory,
                         feed,
                         transactions,

@@ -24,7 +24,7 @@ import io.blockdb.db.WriteBatch;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.server.node.FaultyDisk.Operation;
 import io.blockdb.server.node.NodeStatus.State;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,7 +76,7 @@ class EmbeddedNodeTest {
         try {
             return node.store()
                     .write(new WriteBatch().put(bytes(key), bytes("value of " + key)), Runnable::run)
-                    .thenApply(Written::commit)
+                    .thenApply(WriteResult::commit)
                     .join();
         } catch (CompletionException e) {
             if (e.getCause() instanceof IOException cause) {

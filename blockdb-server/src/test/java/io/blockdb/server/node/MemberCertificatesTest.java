@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.blockdb.server.config.Exposure;
+import io.blockdb.server.config.NetworkExposure;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.tls.Identity;
 import io.blockdb.testing.Ports;
@@ -106,7 +106,7 @@ class MemberCertificatesTest {
     @Test
     void onlyAllThreeFilesProtectThePort() throws IOException {
         Map<String, String> settings = settings("a", "member", 2, "b:127.0.0.1:1");
-        assertFalse(Exposure.of(ServerConfig.of(settings)).clustered());
+        assertFalse(NetworkExposure.of(ServerConfig.of(settings)).clustered());
 
         settings.remove("cluster.ca");
 

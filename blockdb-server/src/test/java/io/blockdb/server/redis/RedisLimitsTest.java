@@ -13,7 +13,7 @@ import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
@@ -53,8 +53,9 @@ class RedisLimitsTest {
                 config.database().diskWatermark());
         node.awaitOpen();
         metrics = new Metrics(node, new Timings(), new Warnings(), "0");
-        Gate gate = new Gate(config.auth(), node, Clocks.calendar());
-        server = RedisServer.start(config, null, node, gate, MEMORY, metrics, "0", member -> new CompletableFuture<>());
+        CallerAuthenticator authenticator = new CallerAuthenticator(config.auth(), node, Clocks.calendar());
+        server = RedisServer.start(
+                config, null, node, authenticator, MEMORY, metrics, "0", member -> new CompletableFuture<>());
     }
 
     @AfterAll

@@ -30,29 +30,29 @@ class GateClocksTest {
     @TempDir
     private Path directory;
 
-    private static RequestFacts bearer(String token) {
-        return new RequestFacts("r-1", "GET", "/x", "192.0.2.1", "Bearer " + token);
+    private static RequestMetadata bearer(String token) {
+        return new RequestMetadata("r-1", "GET", "/x", "192.0.2.1", "Bearer " + token);
     }
 
     @Test
     void sessionsLastByTheSteadyClockAndTokensExpireByTheCalendar() throws IOException {
         try (EmbeddedNode node = EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0")) {
-            Gate gate = new Gate(SETTINGS, node, steady, calendar);
+            CallerAuthenticator authenticator = new CallerAuthenticator(SETTINGS, node, steady, calendar);
             Principal ada = node.principals()
                     .add("ada", List.of(Grant.of(Role.READER)), "correct horse".toCharArray(), ROUNDS, "");
-            Gate.Login login =
-                    gate.login(new RequestFacts("r-0", "POST", "/login", "192.0.2.1", null), "ada", "correct horse");
+            CallerAuthenticator.Login login = authenticator.login(
+                    new RequestMetadata("r-0", "POST", "/login", "192.0.2.1", null), "ada", "correct horse");
             Instant day = calendar.instant().plus(Duration.ofDays(1));
             String token = node.principals()
                     .createToken(ada.id(), "ci", ChronoUnit.MICROS.between(Instant.EPOCH, day), "")
                     .text()
                     .reveal();
-            assertEquals(ada, gate.admit(bearer(token), false).principal());
+            assertEquals(ada, authenticator.admit(bearer(token), false).principal());
             calendar.pass(Duration.ofDays(1));
-            assertEquals(ada, gate.admit(bearer(login.token()), false).principal());
-            assertThrows(UnauthorizedException.class, () -> gate.admit(bearer(token), false));
+            assertEquals(ada, authenticator.admit(bearer(login.token()), false).principal());
+            assertThrows(UnauthorizedException.class, () -> authenticator.admit(bearer(token), false));
             steady.pass(Duration.ofHours(2));
-            assertThrows(UnauthorizedException.class, () -> gate.admit(bearer(login.token()), false));
+            assertThrows(UnauthorizedException.class, () -> authenticator.admit(bearer(login.token()), false));
         }
     }
 }

@@ -62,12 +62,12 @@ class LockoutTest {
         }
         for (int i = 0; i < 100; i++) {
             assertEquals(Duration.ZERO, shared.failed("office", clock.instant()));
-            shared.forgive("office", 1, clock.instant());
+            shared.reduceFailures("office", 1, clock.instant());
         }
         shared.failed("office", clock.instant());
         shared.failed("office", clock.instant());
         assertEquals(FIRST, shared.failed("office", clock.instant()));
-        shared.forgive("office", 1, clock.instant());
+        shared.reduceFailures("office", 1, clock.instant());
         assertEquals(FIRST, shared.remaining("office", clock.instant()), "a lock-out lasts as long as it was to last");
     }
 
@@ -90,8 +90,8 @@ class LockoutTest {
 
     @Test
     void aSourceIsAnAddressOrANetworkOfIpv6() {
-        assertEquals("192.0.2.7", Sources.of("192.0.2.7"));
-        assertEquals("2001:db8:1:2::/64", Sources.of("2001:db8:1:2:3:4:5:6"));
-        assertEquals("2001:db8:1:2::/64", Sources.of("[2001:db8:1:2:ffff:4:5:6%eth0]"));
+        assertEquals("192.0.2.7", ClientAddressGroups.of("192.0.2.7"));
+        assertEquals("2001:db8:1:2::/64", ClientAddressGroups.of("2001:db8:1:2:3:4:5:6"));
+        assertEquals("2001:db8:1:2::/64", ClientAddressGroups.of("[2001:db8:1:2:ffff:4:5:6%eth0]"));
     }
 }

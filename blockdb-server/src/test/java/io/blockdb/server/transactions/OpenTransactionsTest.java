@@ -10,11 +10,11 @@ import io.blockdb.db.Options;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.Node;
+import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.Caller;
-import io.blockdb.server.security.Gate;
-import io.blockdb.server.security.Guard;
-import io.blockdb.server.security.RequestFacts;
-import io.blockdb.service.Detail;
+import io.blockdb.server.security.CallerAuthenticator;
+import io.blockdb.server.security.RequestMetadata;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.StoreException;
@@ -37,15 +37,16 @@ class OpenTransactionsTest {
 
     private final MemoryBudget memory = new MemoryBudget(BUDGET);
     private Node node;
-    private Guard guard;
+    private AccessGuard guard;
     private OpenTransactions transactions;
 
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
         ServerConfig config = ServerConfig.of(Map.of("limits.batch_operations", "100"));
         node = EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
-        RequestFacts facts = new RequestFacts("1", "POST", "/", "127.0.0.1", null);
-        guard = new Gate(config.auth(), node, InstantSource.system()).guard(facts, Caller.ANYBODY, Runnable::run);
+        RequestMetadata facts = new RequestMetadata("1", "POST", "/", "127.0.0.1", null);
+        guard = new CallerAuthenticator(config.auth(), node, InstantSource.system())
+                .guard(facts, Caller.ANYBODY, Runnable::run);
         transactions = new OpenTransactions(node, config.limits(), memory);
     }
 
@@ -66,7 +67,8 @@ class OpenTransactionsTest {
                 Task.await(transactions.inside(
                         guard,
                         id,
-                        transaction -> Task.now(() -> transaction.get(TableName.DEFAULT, key, Detail.VALUE) == null))));
+                        transaction ->
+                                Task.now(() -> transaction.get(TableName.DEFAULT, key, EntryDetail.VALUE) == null))));
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.blockdb.db.audit;
 
+import io.blockdb.ledger.LedgerScanStep;
 import io.blockdb.ledger.RawBlock;
-import io.blockdb.ledger.WalkStep;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,12 +33,12 @@ final class AuditPool implements AutoCloseable {
     private final Deque<Future<List<Result>>> waiting = new ArrayDeque<>();
 
     /** A step, and the result of its check if it is a block. */
-    record Result(WalkStep step, @Nullable AuditedBlock block) {}
+    record Result(LedgerScanStep step, @Nullable AuditedBlock block) {}
 
     /** Receives results. */
     @FunctionalInterface
-    interface Taker {
-        void take(List<Result> results) throws IOException;
+    interface ResultConsumer {
+        void accept(List<Result> results) throws IOException;
     }
 
     /**
@@ -59,21 +59,21 @@ final class AuditPool implements AutoCloseable {
     }
 
     /** Submits a batch. If too many batches wait, returns the results of older ones first. */
-    void submit(List<WalkStep> steps, Taker taker) throws IOException {
+    void submit(List<LedgerScanStep> steps, ResultConsumer consumer) throws IOException {
         while (waiting.size() >= waitingMax) {
-            taker.take(get(waiting.remove()));
+            consumer.accept(get(waiting.remove()));
         }
         waiting.add(executor.submit(() -> check(steps)));
     }
 
     /** Returns the results of all submitted batches. */
-    void drain(Taker taker) throws IOException {
+    void drain(ResultConsumer consumer) throws IOException {
         while (!waiting.isEmpty()) {
-            taker.take(get(waiting.remove()));
+            consumer.accept(get(waiting.remove()));
         }
     }
 
-    private List<Result> check(List<WalkStep> steps) throws IOException {
+    private List<Result> check(List<LedgerScanStep> steps) throws IOException {
         BlockAudit audit = idle.poll();
         if (audit == null) {
             audit = audits.get();
@@ -82,7 +82,7 @@ final class AuditPool implements AutoCloseable {
             }
         }
         List<Result> results = new ArrayList<>(steps.size());
-        for (WalkStep step : steps) {
+        for (LedgerScanStep step : steps) {
             RawBlock raw = step.block();
             results.add(new Result(step, raw == null ? null : audit.check(raw)));
         }

@@ -20,7 +20,7 @@ final class AuditedBlock {
     final @Nullable CorruptionException unreadable;
 
     final List<Problem> problems = new ArrayList<>(0);
-    final List<Use> uses = new ArrayList<>(2);
+    final List<TableUsage> uses = new ArrayList<>(2);
     /** Sequences of entries whose values are missing because they are marked as erased. */
     final List<Long> erased = new ArrayList<>(0);
     /** Number of entries within the scope. */
@@ -48,13 +48,13 @@ final class AuditedBlock {
             boolean inErasable) {}
 
     /** How the block uses a client's table. Each number is the index of the first entry that does it, or -1. */
-    static final class Use {
+    static final class TableUsage {
         final TableName table;
         int delete = -1;
         int expiry = -1;
         int unsalted = -1;
 
-        Use(TableName table) {
+        TableUsage(TableName table) {
             this.table = table;
         }
     }

@@ -7,7 +7,7 @@ import io.blockdb.db.format.SystemTables;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.RawBlock;
 import io.blockdb.ledger.StoredValue;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.Arrays;
@@ -127,7 +127,7 @@ final class BlockAudit {
             audited.problems.add(problem(e, sequence, leaf, table));
         }
         if (sequence < sums.end()) {
-            ValuePlace place = block.valuePlace(number);
+            ValueLocation place = block.valuePlace(number);
             hash.ofLedger(table, leaf, block.array(), sequence, value, place);
             sums.add(sequence, hash);
         }
@@ -139,22 +139,22 @@ final class BlockAudit {
     }
 
     private static void note(AuditedBlock audited, int number, EntryLeaf leaf, TableName table) {
-        AuditedBlock.Use use = null;
-        for (int i = 0; i < audited.uses.size() && use == null; i++) {
-            AuditedBlock.Use known = audited.uses.get(i);
-            use = known.table.equals(table) ? known : null;
+        AuditedBlock.TableUsage usage = null;
+        for (int i = 0; i < audited.uses.size() && usage == null; i++) {
+            AuditedBlock.TableUsage known = audited.uses.get(i);
+            usage = known.table.equals(table) ? known : null;
         }
-        if (use == null) {
-            use = new AuditedBlock.Use(table);
-            audited.uses.add(use);
+        if (usage == null) {
+            usage = new AuditedBlock.TableUsage(table);
+            audited.uses.add(usage);
         }
         if (leaf.kind() == EntryLeaf.KIND_DELETE) {
-            use.delete = use.delete < 0 ? number : use.delete;
+            usage.delete = usage.delete < 0 ? number : usage.delete;
         } else if (leaf.saltLength() == 0) {
-            use.unsalted = use.unsalted < 0 ? number : use.unsalted;
+            usage.unsalted = usage.unsalted < 0 ? number : usage.unsalted;
         }
         if (leaf.expiresAt() != 0) {
-            use.expiry = use.expiry < 0 ? number : use.expiry;
+            usage.expiry = usage.expiry < 0 ? number : usage.expiry;
         }
     }
 

@@ -3,7 +3,7 @@ package io.blockdb.db.audit;
 import io.blockdb.base.ByteWriter;
 import io.blockdb.base.TableName;
 import io.blockdb.db.index.IndexValue;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.proof.EntryLeaf;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -42,7 +42,7 @@ final class EntryHash {
             byte[] leafArray,
             long sequence,
             byte @Nullable [] value,
-            @Nullable ValuePlace place) {
+            @Nullable ValueLocation place) {
         begin(sequence, table.indexPrefixLength() + leaf.keyLength());
         int at = message.grow(table.utf8Length());
         table.copyUtf8To(message.array(), at);

@@ -38,13 +38,13 @@ final class EntrySums {
     }
 
     void add(long sequence, EntryHash hash) {
-        int at = stretch(sequence);
+        int at = rangeIndex(sequence);
         count[at]++;
         high[at] += hash.high();
         low[at] += hash.low();
     }
 
-    int stretch(long sequence) {
+    int rangeIndex(long sequence) {
         return (int) (sequence >> shift);
     }
 

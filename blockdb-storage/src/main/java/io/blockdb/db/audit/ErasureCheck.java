@@ -6,9 +6,9 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.LastBlock;
-import io.blockdb.db.rules.History;
+import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.RetentionHistory;
+import io.blockdb.db.rules.SystemTableHistory;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -33,11 +33,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time. Memory: a few dozen bytes for each erasure.
  */
-final class ErasureCheck implements History.Erasures {
+final class ErasureCheck implements SystemTableHistory.Erasures {
     /** No erasure may break what this has. */
     final RetentionHistory retention = new RetentionHistory();
 
-    private final Damages damages;
+    private final DamageCollector damages;
     /** Erasures with an entry below this sequence were carried out. */
     private final long doneThrough;
 
@@ -48,7 +48,7 @@ final class ErasureCheck implements History.Erasures {
     /** Damage in the frames of values that can be erased. */
     private final List<Failure> doubtful = new ArrayList<>();
 
-    ErasureCheck(Damages damages, long doneThrough) {
+    ErasureCheck(DamageCollector damages, long doneThrough) {
         this.damages = damages;
         this.doneThrough = doneThrough;
     }
@@ -92,7 +92,7 @@ final class ErasureCheck implements History.Erasures {
 
     /** Adds damage in the frame of a value that can be erased. */
     void addDoubtful(Failure failure) {
-        if (doubtful.size() <= Damages.MAX) {
+        if (doubtful.size() <= DamageCollector.MAX) {
             doubtful.add(failure);
         }
     }
@@ -118,8 +118,8 @@ final class ErasureCheck implements History.Erasures {
             }
         }
         if (scope.isWhole()) {
-            LastBlock erasures = new LastBlock(ledger);
-            LastBlock targets = new LastBlock(ledger);
+            LastBlockCache erasures = new LastBlockCache(ledger);
+            LastBlockCache targets = new LastBlockCache(ledger);
             for (Map.Entry<Long, Long> entry : new TreeMap<>(entries).entrySet()) {
                 checkTarget(ledger.head(), erasures, targets, entry.getKey(), entry.getValue(), end);
             }
@@ -151,7 +151,12 @@ final class ErasureCheck implements History.Erasures {
     }
 
     private void checkTarget(
-            @Nullable LedgerPoint head, LastBlock erasures, LastBlock targets, long target, long by, LedgerPoint end)
+            @Nullable LedgerPoint head,
+            LastBlockCache erasures,
+            LastBlockCache targets,
+            long target,
+            long by,
+            LedgerPoint end)
             throws IOException {
         if (head == null || by >= head.entries()) {
             return; // After damage that was already reported.
@@ -167,7 +172,7 @@ final class ErasureCheck implements History.Erasures {
             if (problem == null && by < end.entries()) {
                 String obstacle = retention
                         .at(leaf.table(), by)
-                        .obstacle(
+                        .blockingReason(
                                 leaf.key(),
                                 block.header().timestamp(),
                                 erasure.header().timestamp());

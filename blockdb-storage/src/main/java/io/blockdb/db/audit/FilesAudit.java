@@ -11,14 +11,14 @@ import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.format.AnchorFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.KnownBackups;
-import io.blockdb.db.rules.History;
-import io.blockdb.db.signing.SignedMemory;
+import io.blockdb.db.rules.SystemTableHistory;
+import io.blockdb.db.signing.LocalAnchor;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.UncachedFile;
-import io.blockdb.ledger.LedgerWalk;
+import io.blockdb.ledger.LedgerScanner;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.Origin;
@@ -45,9 +45,9 @@ final class FilesAudit {
 
     private final FileSystem fileSystem;
     private final DataDirectory directory;
-    private final Damages damages;
+    private final DamageCollector damages;
 
-    FilesAudit(FileSystem fileSystem, DataDirectory directory, Damages damages) {
+    FilesAudit(FileSystem fileSystem, DataDirectory directory, DamageCollector damages) {
         this.fileSystem = fileSystem;
         this.directory = directory;
         this.damages = damages;
@@ -56,18 +56,18 @@ final class FilesAudit {
     /** The newest signed checkpoints that the anchors record. */
     List<RootClaim> remembered(Options options, @Nullable LedgerId ledgerId) throws IOException {
         List<RootClaim> claims = new ArrayList<>();
-        List<SignedMemory.Remembered> all;
+        List<LocalAnchor.StoredCheckpoint> all;
         try {
-            all = SignedMemory.of(directory, options).each();
+            all = LocalAnchor.of(directory, options).each();
         } catch (CannotSignException e) {
             damages.note("The newest signed checkpoint could not be compared: " + e.getMessage() + ".");
             return claims;
         }
-        for (SignedMemory.Remembered one : all) {
+        for (LocalAnchor.StoredCheckpoint one : all) {
             boolean inside = directory.keys().equals(one.file().getParent());
             String file =
                     inside ? "keys/" + one.file().getFileName() : one.file().toString();
-            AnchorFormat.Anchored anchored = one.anchored();
+            AnchorFormat.AnchorContent anchored = one.anchored();
             if (anchored == null) {
                 damages.add(new Failure(file, 0, -1, String.valueOf(one.problem())));
                 continue;
@@ -91,7 +91,7 @@ final class FilesAudit {
     @Nullable
     LedgerPoint recordedHead() throws IOException {
         try {
-            return LedgerWalk.recordedHead(fileSystem, directory.ledger());
+            return LedgerScanner.recordedHead(fileSystem, directory.ledger());
         } catch (CorruptionException | UnsupportedFormatException e) {
             damages.add(failure(HEAD, e));
             return null;
@@ -100,11 +100,11 @@ final class FilesAudit {
 
     /** The manifest, or null if there is no usable one. */
     @Nullable
-    Version manifest(@Nullable LedgerId ledgerId) throws IOException {
+    IndexVersion manifest(@Nullable LedgerId ledgerId) throws IOException {
         if (!fileSystem.exists(directory.index())) {
             return null;
         }
-        Version version;
+        IndexVersion version;
         try {
             version = Manifest.readUncached(fileSystem, directory.index());
             String stray = version == null ? anySstable() : null;
@@ -172,7 +172,7 @@ final class FilesAudit {
      * @param all whether {@code keys} is complete. If not, an unknown key is no damage, because its entry may be
      *     unreadable
      */
-    void checkKeys(Map<String, History.Key> keys, boolean all) throws IOException {
+    void checkKeys(Map<String, SystemTableHistory.Key> keys, boolean all) throws IOException {
         if (keys.isEmpty() && all) {
             return; // The ledger was not founded yet. The next founding renames a key that an interrupted one left.
         }
@@ -182,7 +182,7 @@ final class FilesAudit {
                 checkKey(name, keys, all);
             }
         }
-        for (Map.Entry<String, History.Key> key : keys.entrySet()) {
+        for (Map.Entry<String, SystemTableHistory.Key> key : keys.entrySet()) {
             if (key.getValue().active() && !names.contains(key.getKey() + PEM)) {
                 damages.note("keys/" + key.getKey() + PEM
                         + " is missing: this copy of the database cannot sign with key " + key.getKey()
@@ -191,7 +191,7 @@ final class FilesAudit {
         }
     }
 
-    private void checkKey(String name, Map<String, History.Key> keys, boolean all) throws IOException {
+    private void checkKey(String name, Map<String, SystemTableHistory.Key> keys, boolean all) throws IOException {
         String file = "keys/" + name;
         String id = name.substring(0, name.length() - PEM.length());
         byte[] bytes = new byte[PEM_LENGTH_MAX];
@@ -209,7 +209,7 @@ final class FilesAudit {
         } catch (MalformedException e) {
             problem = String.valueOf(e.getMessage());
         }
-        History.Key known = keys.get(id);
+        SystemTableHistory.Key known = keys.get(id);
         if (known == null && all) {
             checkUnknown(file, id, key, keys.values().iterator().next().key().origin());
         } else if (key == null) {

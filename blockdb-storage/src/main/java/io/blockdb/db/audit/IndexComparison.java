@@ -28,17 +28,17 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time. The threads of the {@link AuditPool} read the SSTables.
  */
 final class IndexComparison {
-    private final HeldTables tables;
+    private final PinnedSstables tables;
     private final Path root;
     private final IndexContent content;
     private final VerifyScope scope;
-    private final Pace progress;
-    private final Pace pace;
+    private final ReadThrottle progress;
+    private final ReadThrottle throttle;
     private final byte[] hashKey;
     private final long begin;
     private final EntrySums sums;
-    private final ConcurrentLinkedQueue<Side> idle = new ConcurrentLinkedQueue<>();
-    private final List<Side> sides = new ArrayList<>();
+    private final ConcurrentLinkedQueue<ThreadSums> idle = new ConcurrentLinkedQueue<>();
+    private final List<ThreadSums> sides = new ArrayList<>();
     private boolean direct = true;
     private boolean whole = true;
 
@@ -53,11 +53,11 @@ final class IndexComparison {
     record IndexContent(List<SstableInfo> files, List<Memtable> memtables, long end, boolean mayHoldMore) {}
 
     /** The sums of one thread. */
-    private static final class Side {
+    private static final class ThreadSums {
         final EntrySums sums;
         final EntryHash hash;
 
-        Side(EntrySums sums, EntryHash hash) {
+        ThreadSums(EntrySums sums, EntryHash hash) {
             this.sums = sums;
             this.hash = hash;
         }
@@ -68,14 +68,14 @@ final class IndexComparison {
      * @param begin entries with a lower sequence are ignored
      */
     IndexComparison(
-            HeldTables tables,
+            PinnedSstables tables,
             Path root,
             IndexContent content,
             VerifyScope scope,
             byte[] hashKey,
             long begin,
-            Pace progress,
-            Pace pace) {
+            ReadThrottle progress,
+            ReadThrottle throttle) {
         this.tables = tables;
         this.root = root;
         this.content = content;
@@ -83,7 +83,7 @@ final class IndexComparison {
         this.hashKey = hashKey;
         this.begin = begin;
         this.progress = progress;
-        this.pace = pace;
+        this.throttle = throttle;
         this.sums = new EntrySums(content.end());
     }
 
@@ -96,7 +96,7 @@ final class IndexComparison {
     private record FileResult(SstableInfo file, @Nullable Failure failure) {}
 
     /** Reads the whole index. Returns whether that succeeded. */
-    boolean read(AuditPool pool, Damages damages) throws IOException {
+    boolean read(AuditPool pool, DamageCollector damages) throws IOException {
         List<Callable<FileResult>> tasks = new ArrayList<>();
         for (SstableInfo file : content.files()) {
             if (mayHold(file)) {
@@ -125,8 +125,8 @@ final class IndexComparison {
     }
 
     private @Nullable Failure read(SstableInfo file) throws IOException {
-        Side polled = idle.poll();
-        Side side = polled != null ? polled : newSide();
+        ThreadSums polled = idle.poll();
+        ThreadSums side = polled != null ? polled : newSide();
         Failure failure = readFile(file, new Sink(file) {
             @Override
             void take(long pageOffset, byte[] key, long sequence, byte[] page, int offset, int length)
@@ -151,8 +151,8 @@ final class IndexComparison {
         return failure;
     }
 
-    private Side newSide() {
-        Side side = new Side(new EntrySums(content.end()), new EntryHash(hashKey));
+    private ThreadSums newSide() {
+        ThreadSums side = new ThreadSums(new EntrySums(content.end()), new EntryHash(hashKey));
         synchronized (sides) {
             sides.add(side);
         }
@@ -210,7 +210,7 @@ final class IndexComparison {
         public void entry(long pageOffset, byte[] key, long sequence, byte[] page, int valueOffset, int valueLength)
                 throws IOException {
             if (pageOffset > paced) {
-                pace.read(pageOffset - paced);
+                throttle.read(pageOffset - paced);
                 paced = pageOffset;
             }
             take(pageOffset, key, sequence, page, valueOffset, valueLength);

@@ -9,7 +9,7 @@ import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
 import io.blockdb.ledger.StoredValue;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.manifest.SstableInfo;
 import io.blockdb.memtable.Memtable;
 import io.blockdb.proof.EntryLeaf;
@@ -37,11 +37,11 @@ final class IndexDifferences {
     private final Ledger ledger;
     private final VerifyScope scope;
     private final EntryHash hash;
-    private final Damages damages;
-    private Map<Long, Expected> expected = new TreeMap<>();
+    private final DamageCollector damages;
+    private Map<Long, ExpectedEntry> expected = new TreeMap<>();
 
     /** What the index must contain for an entry, and how often it was found. */
-    private static final class Expected {
+    private static final class ExpectedEntry {
         final TableName table;
         final byte[] key;
         final long height;
@@ -50,7 +50,7 @@ final class IndexDifferences {
         final String value;
         int found;
 
-        Expected(TableName table, byte[] key, long height, EntryHash hash, String value) {
+        ExpectedEntry(TableName table, byte[] key, long height, EntryHash hash, String value) {
             this.table = table;
             this.key = key;
             this.height = height;
@@ -60,7 +60,8 @@ final class IndexDifferences {
         }
     }
 
-    IndexDifferences(IndexComparison comparison, Ledger ledger, VerifyScope scope, EntryHash hash, Damages damages) {
+    IndexDifferences(
+            IndexComparison comparison, Ledger ledger, VerifyScope scope, EntryHash hash, DamageCollector damages) {
         this.comparison = comparison;
         this.ledger = ledger;
         this.scope = scope;
@@ -95,7 +96,7 @@ final class IndexDifferences {
                 check("memory", 0, key, at.sequence(), at.valueArray(), at.valueOffset(), at.valueLength(), begin, end);
             });
         }
-        for (Map.Entry<Long, Expected> entry : expected.entrySet()) {
+        for (Map.Entry<Long, ExpectedEntry> entry : expected.entrySet()) {
             if (entry.getValue().found == 0) {
                 report("index/", 0, entry.getKey(), entry.getValue(), "nothing", "an entry is missing");
             }
@@ -128,12 +129,13 @@ final class IndexDifferences {
         if (!scope.covers(table, block.array(), leaf.keyOffset(), leaf.keyLength())) {
             return;
         }
-        ValuePlace place = block.valuePlace(number);
+        ValueLocation place = block.valuePlace(number);
         StoredValue stored = place == null ? block.value(number) : StoredValue.ERASED;
         byte[] value = stored.isErased() ? null : stored.value();
         hash.ofLedger(table, leaf, block.array(), sequence, value, place);
         String shown = shown(leaf.kind() == EntryLeaf.KIND_DELETE, leaf.expiresAt(), value, place);
-        expected.put(sequence, new Expected(table, leaf.key(), block.header().height(), hash, shown));
+        expected.put(
+                sequence, new ExpectedEntry(table, leaf.key(), block.header().height(), hash, shown));
     }
 
     private void readFile(SstableInfo file, long begin, long end) throws IOException {
@@ -164,7 +166,7 @@ final class IndexDifferences {
             return;
         }
         String shown = shown(array, offset, length);
-        Expected wanted = expected.get(sequence);
+        ExpectedEntry wanted = expected.get(sequence);
         if (wanted == null) {
             TableName table = TableName.ofIndexKey(key, 0, key.length);
             byte[] found = Arrays.copyOfRange(key, table.indexPrefixLength(), key.length);
@@ -194,7 +196,7 @@ final class IndexDifferences {
         }
     }
 
-    private void report(String file, long offset, long sequence, Expected wanted, String found, String what) {
+    private void report(String file, long offset, long sequence, ExpectedEntry wanted, String found, String what) {
         String reason = "index and ledger differ: " + what + ": expected " + wanted.value + ", found " + found;
         damages.add(new Failure(
                 file, offset, wanted.height, sequence, wanted.table, wanted.key, wanted.value, found, reason));
@@ -213,7 +215,8 @@ final class IndexDifferences {
         }
     }
 
-    private static String shown(boolean delete, long expiresAt, byte @Nullable [] value, @Nullable ValuePlace place) {
+    private static String shown(
+            boolean delete, long expiresAt, byte @Nullable [] value, @Nullable ValueLocation place) {
         String until = expiresAt == 0 ? "" : ", expires at " + expiresAt;
         if (delete) {
             return "a delete";

@@ -6,8 +6,8 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.ledger.ChainAudit;
 import io.blockdb.ledger.LedgerBlock;
-import io.blockdb.ledger.LedgerWalk;
-import io.blockdb.ledger.WalkStep;
+import io.blockdb.ledger.LedgerScanStep;
+import io.blockdb.ledger.LedgerScanner;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,14 +28,14 @@ final class LedgerAudit implements ChainAudit.Findings {
     /** In a small heap, a batch is limited to this part of the heap. */
     private static final int BATCHES_PER_HEAP = 256;
 
-    private final Damages damages;
+    private final DamageCollector damages;
     private final RootsAudit tree;
     private final RulesAudit rules;
     private final ErasureCheck erasures;
     private final ChainAudit chain;
     private final List<Evidence> evidence = new ArrayList<>();
-    private final Pace progress;
-    private final Pace pace;
+    private final ReadThrottle progress;
+    private final ReadThrottle throttle;
     private final LedgerPoint start;
 
     private long blocks;
@@ -53,13 +53,13 @@ final class LedgerAudit implements ChainAudit.Findings {
     record Evidence(String file, LedgerPoint point) {}
 
     LedgerAudit(
-            Damages damages,
+            DamageCollector damages,
             RootsAudit tree,
             RulesAudit rules,
             ErasureCheck erasures,
             LedgerPoint start,
-            Pace progress,
-            Pace pace) {
+            ReadThrottle progress,
+            ReadThrottle throttle) {
         this.damages = damages;
         this.tree = tree;
         this.rules = rules;
@@ -67,7 +67,7 @@ final class LedgerAudit implements ChainAudit.Findings {
         this.start = start;
         this.chain = new ChainAudit(start, this);
         this.progress = progress;
-        this.pace = pace;
+        this.throttle = throttle;
     }
 
     /** Adds a point that the ledger must have. */
@@ -80,17 +80,17 @@ final class LedgerAudit implements ChainAudit.Findings {
         known = damage;
     }
 
-    void run(LedgerWalk walk, AuditPool pool) throws IOException {
+    void run(LedgerScanner walk, AuditPool pool) throws IOException {
         checkEvidence();
         long batchBytesMax = Math.min(BATCH_BYTES_MAX, Runtime.getRuntime().maxMemory() / BATCHES_PER_HEAP);
-        List<WalkStep> batch = new ArrayList<>();
+        List<LedgerScanStep> batch = new ArrayList<>();
         long batchBytes = 0;
-        for (WalkStep step; (step = walk.next()) != null; ) {
+        for (LedgerScanStep step; (step = walk.next()) != null; ) {
             batch.add(step);
             batchBytes += step.block() == null ? 0 : step.block().frameLength();
             if (batchBytes >= batchBytesMax || batch.size() >= BATCH_STEPS_MAX) {
                 pool.submit(batch, this::take);
-                pace.read(batchBytes);
+                throttle.read(batchBytes);
                 batch = new ArrayList<>();
                 batchBytes = 0;
             }

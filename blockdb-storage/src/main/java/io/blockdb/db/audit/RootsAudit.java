@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: one thread at a time.
  */
 final class RootsAudit {
-    private final Damages damages;
+    private final DamageCollector damages;
     private final Deque<RootClaim> claims = new ArrayDeque<>();
     private final MerkleTree tree = new MerkleTree();
     private final @Nullable TreeAudit files;
@@ -41,7 +41,7 @@ final class RootsAudit {
      * @param files the files of the ledger tree, or null to skip them
      * @param fromGenesis whether the first block will be block 0
      */
-    RootsAudit(Damages damages, List<RootClaim> claims, @Nullable TreeAudit files, boolean fromGenesis) {
+    RootsAudit(DamageCollector damages, List<RootClaim> claims, @Nullable TreeAudit files, boolean fromGenesis) {
         this.damages = damages;
         this.files = files;
         this.known = fromGenesis;
@@ -77,7 +77,7 @@ final class RootsAudit {
             if (claim.checkpoint().root().equals(root)) {
                 agreed = size(claim);
             } else {
-                tell(
+                report(
                         claim,
                         "ledger/",
                         0,
@@ -89,7 +89,7 @@ final class RootsAudit {
         }
     }
 
-    private void tell(RootClaim claim, String file, long offset, long height, String reason) {
+    private void report(RootClaim claim, String file, long offset, long height, String reason) {
         Failure failure = new Failure(file, offset, height, reason);
         told.put(claim, failure);
         damages.add(failure);
@@ -128,7 +128,7 @@ final class RootsAudit {
                         damages.add(unsigned(claim));
                     }
                 } else {
-                    tellSigner(claim, id);
+                    reportSigner(claim, id);
                 }
             } catch (ProofException e) {
                 refute(claim, String.valueOf(e.getMessage()));
@@ -136,7 +136,7 @@ final class RootsAudit {
         }
     }
 
-    private void tellSigner(RootClaim claim, @Nullable String id) {
+    private void reportSigner(RootClaim claim, @Nullable String id) {
         boolean given = !claim.keys().isEmpty();
         if (id != null) {
             damages.note("The checkpoint in " + claim.source() + " is signed by key " + id + ", which "
@@ -182,7 +182,7 @@ final class RootsAudit {
     void finish(long blocks, String file, long offset, boolean unreadable) {
         for (RootClaim claim : claims) {
             if (size(claim) > blocks && !unreadable) {
-                tell(
+                report(
                         claim,
                         file,
                         offset,

@@ -8,9 +8,9 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.AllSystemTables;
-import io.blockdb.db.rules.Catalog;
-import io.blockdb.db.rules.History;
 import io.blockdb.db.rules.SystemTable;
+import io.blockdb.db.rules.SystemTableHistory;
+import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.StoredValue;
 import io.blockdb.proof.EntryLeaf;
@@ -24,23 +24,23 @@ import org.jspecify.annotations.Nullable;
  * keys, tables and their policies, principals and credentials, retention rules and holds. Each entry is checked against the state before it.
  * Erasures are collected for {@link ErasureCheck}.
  *
- * <p>Not checked here: whether a write-once key has only one entry ({@link UniqueKeys}), and rules that depend on the
+ * <p>Not checked here: whether a write-once key has only one entry ({@link UniqueKeyAudit}), and rules that depend on the
  * newest revision of a versioned key.
  *
  * <p>Threading: one thread at a time. Memory grows with the number of tables, keys and erasures.
  */
 final class RulesAudit {
-    private final Damages damages;
-    private final History history;
+    private final DamageCollector damages;
+    private final SystemTableHistory history;
 
     /** @param fromGenesis whether the first block will be block 0 */
-    RulesAudit(Damages damages, boolean fromGenesis, ErasureCheck erasures) {
+    RulesAudit(DamageCollector damages, boolean fromGenesis, ErasureCheck erasures) {
         this.damages = damages;
-        this.history = new History(fromGenesis, erasures, erasures.retention);
+        this.history = new SystemTableHistory(fromGenesis, erasures, erasures.retention);
     }
 
     /** The tables after the last block. */
-    Catalog catalog() {
+    TableCatalog catalog() {
         return history.catalog;
     }
 
@@ -50,7 +50,7 @@ final class RulesAudit {
     }
 
     /** The keys of the ledger after the last block, by their ids. */
-    Map<String, History.Key> keys() {
+    Map<String, SystemTableHistory.Key> keys() {
         return history.keys;
     }
 
@@ -62,15 +62,18 @@ final class RulesAudit {
         if (audited.changesRules) {
             addInOrder(block);
         } else if (history.isWhole) {
-            for (AuditedBlock.Use use : audited.uses) {
-                check(block, use);
+            for (AuditedBlock.TableUsage usage : audited.uses) {
+                check(block, usage);
             }
         }
     }
 
     private void checkGenesis(LedgerBlock block, AuditedBlock audited) throws CorruptionException {
-        for (AuditedBlock.Use use : audited.uses) {
-            report(block, -1, "block 0 contains an entry of table '" + use.table + "'; only system tables are allowed");
+        for (AuditedBlock.TableUsage usage : audited.uses) {
+            report(
+                    block,
+                    -1,
+                    "block 0 contains an entry of table '" + usage.table + "'; only system tables are allowed");
         }
         boolean founds = block.entryCount() >= 2
                 && block.leaf(0).isOf(SystemTables.FORMAT)
@@ -80,17 +83,17 @@ final class RulesAudit {
         }
     }
 
-    private void check(LedgerBlock block, AuditedBlock.Use use) {
-        history.used.add(use.table);
-        TableInfo info = history.catalog.of(use.table);
-        if (use.delete >= 0 && info.policy() != TablePolicy.VERSIONED) {
-            report(block, use.delete, "a delete in table '" + use.table + "', which is " + info.policy());
+    private void check(LedgerBlock block, AuditedBlock.TableUsage usage) {
+        history.used.add(usage.table);
+        TableInfo info = history.catalog.of(usage.table);
+        if (usage.delete >= 0 && info.policy() != TablePolicy.VERSIONED) {
+            report(block, usage.delete, "a delete in table '" + usage.table + "', which is " + info.policy());
         }
-        if (use.expiry >= 0 && info.policy() != TablePolicy.VERSIONED) {
-            report(block, use.expiry, "an expiry in table '" + use.table + "', whose entries never expire");
+        if (usage.expiry >= 0 && info.policy() != TablePolicy.VERSIONED) {
+            report(block, usage.expiry, "an expiry in table '" + usage.table + "', whose entries never expire");
         }
-        if (use.unsalted >= 0 && info.erasable()) {
-            report(block, use.unsalted, "a put without a salt in table '" + use.table + "', which is erasable");
+        if (usage.unsalted >= 0 && info.erasable()) {
+            report(block, usage.unsalted, "a put without a salt in table '" + usage.table + "', which is erasable");
         }
     }
 
@@ -109,13 +112,13 @@ final class RulesAudit {
             }
             TableName table = leaf.table();
             if (!table.isSystem()) {
-                AuditedBlock.Use use = new AuditedBlock.Use(table);
+                AuditedBlock.TableUsage usage = new AuditedBlock.TableUsage(table);
                 boolean delete = leaf.kind() == EntryLeaf.KIND_DELETE;
-                use.delete = delete ? i : -1;
-                use.unsalted = !delete && leaf.saltLength() == 0 ? i : -1;
-                use.expiry = leaf.expiresAt() != 0 ? i : -1;
+                usage.delete = delete ? i : -1;
+                usage.unsalted = !delete && leaf.saltLength() == 0 ? i : -1;
+                usage.expiry = leaf.expiresAt() != 0 ? i : -1;
                 if (history.isWhole) {
-                    check(block, use);
+                    check(block, usage);
                 }
             } else {
                 addSystemEntry(block, i, leaf, value.isErased() ? null : value.value());

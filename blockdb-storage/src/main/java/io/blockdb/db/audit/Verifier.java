@@ -13,20 +13,20 @@ import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexState;
 import io.blockdb.db.index.LevelCursor;
-import io.blockdb.db.index.LiveTables;
+import io.blockdb.db.index.LiveSstables;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.db.index.StoredIndex;
-import io.blockdb.db.rules.History;
+import io.blockdb.db.rules.SystemTableHistory;
 import io.blockdb.db.signing.AnchorEvidence;
 import io.blockdb.db.signing.KeyFiles;
 import io.blockdb.io.Environment;
 import io.blockdb.ledger.Ledger;
-import io.blockdb.ledger.LedgerWalk;
+import io.blockdb.ledger.LedgerScanner;
 import io.blockdb.ledger.TreeAudit;
-import io.blockdb.manifest.Version;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.memtable.Memtable;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.sstable.PageCache;
@@ -60,13 +60,13 @@ public final class Verifier {
     private final @Nullable OpenLedger live;
     private final IndexOpener indexes;
     private final VerifyScope scope;
-    private final Damages damages = new Damages();
+    private final DamageCollector damages = new DamageCollector();
     private final FilesAudit files;
-    private final HeldTables tables;
+    private final PinnedSstables tables;
     private final VerifyProgress progress;
     private final NanoClock clock;
 
-    private Pace pace = Pace.FREE;
+    private ReadThrottle throttle = ReadThrottle.FREE;
     private boolean inBackground;
     private long bytesTotal;
     private long bytesDone;
@@ -110,7 +110,7 @@ public final class Verifier {
         this.progress = progress;
         this.clock = clock;
         this.files = new FilesAudit(environment.fileSystem(), directory, damages);
-        this.tables = new HeldTables(environment.fileSystem(), directory.root());
+        this.tables = new PinnedSstables(environment.fileSystem(), directory.root());
     }
 
     /** Verifies a database that is open in this process; see {@code BlockDb.verify}. */
@@ -127,8 +127,8 @@ public final class Verifier {
     }
 
     /** Makes the verification use one thread of low priority, with a speed limited by {@code slow}. */
-    Verifier inBackground(Pace slow) {
-        pace = slow;
+    Verifier inBackground(ReadThrottle slow) {
+        throttle = slow;
         inBackground = true;
         return this;
     }
@@ -156,10 +156,10 @@ public final class Verifier {
         LedgerPoint start = start();
         LedgerId id = ledger.head() == null ? null : ledger.ledgerId();
         LedgerPoint recorded = files.recordedHead();
-        Version manifest = files.manifest(id);
+        IndexVersion manifest = files.manifest(id);
         while (live == null && manifest != null && !tables.hold(manifest)) {
             // If another process has deleted a file, there is a newer manifest.
-            Version newer = files.manifest(id);
+            IndexVersion newer = files.manifest(id);
             if (newer == null || newer.number() == manifest.number()) {
                 break;
             }
@@ -167,7 +167,7 @@ public final class Verifier {
         }
         // Read this first. The index contains everything that readers see, and the ledger reaches at least as far.
         long published = live == null ? 0 : live.entries();
-        LiveTables pinned = null;
+        LiveSstables pinned = null;
         IndexComparison.IndexContent content = offline(manifest);
         if (live != null) {
             IndexState state = pin(live.index());
@@ -177,7 +177,7 @@ public final class Verifier {
         List<RootClaim> remembered = files.remembered(options, id);
         List<RootClaim> claims = new ArrayList<>(remembered);
         claims.addAll(scope.claims());
-        bytesTotal = ledger.survey().bytes()
+        bytesTotal = ledger.fileStats().bytes()
                 + (scope.quick()
                         ? 0
                         : content.files().stream()
@@ -264,7 +264,7 @@ public final class Verifier {
             RootsAudit roots, List<RootClaim> remembered, @Nullable LedgerId id, RulesAudit rules, boolean sound)
             throws IOException {
         List<VerifierKey> own =
-                rules.keys().values().stream().map(History.Key::key).toList();
+                rules.keys().values().stream().map(SystemTableHistory.Key::key).toList();
         boolean allKnown = sound && !scope.quick();
         for (RootClaim claim : remembered) {
             List<VerifierKey> known = new ArrayList<>(own);
@@ -288,14 +288,14 @@ public final class Verifier {
         return ledger.pointAt(scope.fromHeight());
     }
 
-    private static IndexComparison.IndexContent offline(@Nullable Version manifest) {
+    private static IndexComparison.IndexContent offline(@Nullable IndexVersion manifest) {
         LedgerPoint reached = manifest == null || manifest.files().isEmpty() ? null : manifest.reached();
         return manifest == null || reached == null
                 ? new IndexComparison.IndexContent(List.of(), List.of(), 0, false)
                 : new IndexComparison.IndexContent(manifest.files(), List.of(), reached.entries(), false);
     }
 
-    private static IndexState pin(Index index) {
+    private static IndexState pin(LsmIndex index) {
         for (; ; ) {
             IndexState state = index.state();
             if (state.tables().acquire()) {
@@ -321,11 +321,11 @@ public final class Verifier {
             LedgerPoint start,
             @Nullable LedgerPoint end,
             @Nullable LedgerPoint recorded,
-            @Nullable Version manifest,
+            @Nullable IndexVersion manifest,
             RulesAudit rules,
             ErasureCheck erasures)
             throws IOException {
-        LedgerAudit audit = new LedgerAudit(damages, tree, rules, erasures, start, this::ledgerRead, pace);
+        LedgerAudit audit = new LedgerAudit(damages, tree, rules, erasures, start, this::ledgerRead, throttle);
         auditing = audit;
         if (recorded != null) {
             audit.expect("ledger/HEAD", recorded);
@@ -340,8 +340,8 @@ public final class Verifier {
             audit.locate(behind);
         }
         if (end != null || goesOn) {
-            try (LedgerWalk walk =
-                    new LedgerWalk(environment.fileSystem(), directory.ledger(), start, goesOn ? null : end)) {
+            try (LedgerScanner walk =
+                    new LedgerScanner(environment.fileSystem(), directory.ledger(), start, goesOn ? null : end)) {
                 audit.run(walk, pool);
             }
         }
@@ -350,7 +350,10 @@ public final class Verifier {
             tree.missing();
         }
         tree.finish(
-                last.blocks(), LedgerWalk.fileName(last.place()), last.place().offset(), audit.endsUnreadable());
+                last.blocks(),
+                LedgerScanner.fileName(last.place()),
+                last.place().offset(),
+                audit.endsUnreadable());
         ledger.recoveryNotes().forEach(damages::note);
         String unfinished = ledger.unfinished();
         if (unfinished != null && directory.writer() == null) {
@@ -378,7 +381,7 @@ public final class Verifier {
             RulesAudit rules)
             throws IOException {
         IndexComparison index = new IndexComparison(
-                tables, directory.root(), content, scope, hashKey, start.entries(), this::ledgerRead, pace);
+                tables, directory.root(), content, scope, hashKey, start.entries(), this::ledgerRead, throttle);
         boolean whole = index.read(pool, damages);
         EntrySums sums = pool.sums(content.end());
         List<Integer> differing = new ArrayList<>(sums.differing(index.sums()));
@@ -416,7 +419,7 @@ public final class Verifier {
         // The index on disk may end before the ledger. Opening it adds the missing blocks in memory, if they are not
         // too many.
         OpenLedger opened = indexes.open(directory, options);
-        Index index = opened.index();
+        LsmIndex index = opened.index();
         try (index) {
             index.checkReadable();
             IndexState state = index.state();
@@ -433,9 +436,9 @@ public final class Verifier {
         }
     }
 
-    private void checkUnique(IndexComparison.IndexContent content, RulesAudit rules, LevelCursor.Opening opening)
+    private void checkUnique(IndexComparison.IndexContent content, RulesAudit rules, LevelCursor.SstableOpener opener)
             throws IOException {
-        UniqueKeys keys = new UniqueKeys(content, opening, ledger, scope, damages);
+        UniqueKeyAudit keys = new UniqueKeyAudit(content, opener, ledger, scope, damages);
         for (TableName table : rules.used()) {
             if (isCovered(table) && rules.catalog().of(table).policy() == TablePolicy.WRITE_ONCE) {
                 keys.check(table);
@@ -478,7 +481,7 @@ public final class Verifier {
     }
 
     private static VerifyReport failed(CorruptionException e) {
-        Damages damages = new Damages();
+        DamageCollector damages = new DamageCollector();
         damages.add(e, -1);
         return new VerifyReport(0, 0, 0, 0, true, damages.failures(), 0, List.of());
     }

@@ -1,7 +1,7 @@
 package io.blockdb.db.commit;
 
 import io.blockdb.db.Planned;
-import io.blockdb.db.index.Index;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.rules.VerifiedBlock;
 import io.blockdb.ledger.BlockEntry;
 import io.blockdb.ledger.Ledger;
@@ -15,16 +15,16 @@ import java.util.List;
  * <p>Threading: the committer only.
  */
 final class BlockIndexer {
-    private final Index index;
+    private final LsmIndex index;
     private final Ledger ledger;
 
-    BlockIndexer(Index index, Ledger ledger) {
+    BlockIndexer(LsmIndex index, Ledger ledger) {
         this.index = index;
         this.ledger = ledger;
     }
 
     /** Adds the entries of a block that this engine made. */
-    void add(List<Planned> planned, Ledger.Appended appended, List<BlockEntry> entries) {
+    void add(List<Planned> planned, Ledger.AppendResult appended, List<BlockEntry> entries) {
         long first = appended.header().firstSequence();
         for (int i = 0; i < planned.size(); i++) {
             Planned entry = planned.get(i);
@@ -48,7 +48,7 @@ final class BlockIndexer {
     }
 
     /** Adds the entries of a block that another engine made. Their values may have been erased. */
-    void add(VerifiedBlock block, Ledger.Appended appended) {
+    void add(VerifiedBlock block, Ledger.AppendResult appended) {
         int entries = block.entries().size();
         for (int i = 0; i < entries; i++) {
             if (block.entries().get(i).value().isErased()) {

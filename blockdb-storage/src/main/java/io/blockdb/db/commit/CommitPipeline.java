@@ -8,7 +8,7 @@ import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Replication;
 import io.blockdb.db.Timings;
-import io.blockdb.db.find.Claims;
+import io.blockdb.db.find.UniqueClaims;
 import io.blockdb.db.search.FieldIndexes;
 import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
@@ -70,7 +70,7 @@ final class CommitPipeline {
     private final int groupEntriesMax;
     private final Executor leaders;
 
-    private final ConcurrentLinkedQueue<Waiting> queue = new ConcurrentLinkedQueue<>();
+    private final ConcurrentLinkedQueue<PendingBatch> queue = new ConcurrentLinkedQueue<>();
     private final Semaphore room = new Semaphore(QUEUE_ROOM, true);
     private final AtomicBoolean led = new AtomicBoolean();
     /** Whether {@link #leaders} was asked to lead and has not started yet. */
@@ -80,8 +80,8 @@ final class CommitPipeline {
 
     /** Receives the answer to an asynchronous batch. Exactly one of the arguments is null. */
     @FunctionalInterface
-    interface Answer {
-        void give(@Nullable Commit commit, @Nullable Throwable failure);
+    interface CommitCallback {
+        void onComplete(@Nullable Commit commit, @Nullable Throwable failure);
     }
 
     /**
@@ -101,12 +101,12 @@ final class CommitPipeline {
     }
 
     /** A batch in the queue. The thread that creates this hashes the batch. */
-    private static final class Waiting {
+    private static final class PendingBatch {
         final Batch batch;
         /** The thread that waits for the answer, or null if {@link #taker} gets it. */
         final @Nullable Thread thread;
 
-        final @Nullable Answer taker;
+        final @Nullable CommitCallback taker;
         /** When the hashing began, and when it ended, as {@link Timings#now} returned it. */
         final long begun;
 
@@ -124,10 +124,10 @@ final class CommitPipeline {
         private volatile @Nullable Commit commit;
         private volatile @Nullable Throwable failure;
 
-        Waiting(
+        PendingBatch(
                 Batch batch,
                 @Nullable Thread thread,
-                @Nullable Answer taker,
+                @Nullable CommitCallback taker,
                 @Nullable Executor answers,
                 Timings timings) {
             this.begun = timings.now();
@@ -143,7 +143,7 @@ final class CommitPipeline {
         }
 
         /** Space that the batch takes in the queue. */
-        int room() {
+        int queueBytes() {
             return (int) Math.max(QUEUE_ROOM / QUEUE_MAX, Math.min(QUEUE_ROOM, batch.blockBytes() / ROOM_UNIT));
         }
     }
@@ -156,7 +156,7 @@ final class CommitPipeline {
      * @throws IOException if the batch could not be written; nothing was written
      */
     Commit commit(Batch batch) throws IOException {
-        Waiting waiting = new Waiting(batch, Thread.currentThread(), null, null, timings);
+        PendingBatch waiting = new PendingBatch(batch, Thread.currentThread(), null, null, timings);
         if (leadAlone()) {
             commitAlone(waiting);
         } else {
@@ -179,7 +179,7 @@ final class CommitPipeline {
     }
 
     /** Commits a single batch without queueing, because nobody else is waiting. */
-    private void commitAlone(Waiting waiting) {
+    private void commitAlone(PendingBatch waiting) {
         waiting.taken = true;
         try {
             commitGroup(List.of(waiting));
@@ -203,7 +203,7 @@ final class CommitPipeline {
         wakeNext();
     }
 
-    private static Commit answer(Waiting waiting) throws IOException {
+    private static Commit answer(PendingBatch waiting) throws IOException {
         Throwable failure = waiting.failure;
         if (failure instanceof IOException e) {
             throw e;
@@ -224,16 +224,16 @@ final class CommitPipeline {
      *
      * @param answers runs the taker
      */
-    void commitAsync(Batch batch, Executor answers, Answer taker) {
-        join(new Waiting(batch, null, taker, answers, timings));
+    void commitAsync(Batch batch, Executor answers, CommitCallback taker) {
+        join(new PendingBatch(batch, null, taker, answers, timings));
         if (!led.get()) {
             askForLeader();
         }
     }
 
     /** As {@link #commitAsync}, but the batch waits a while for another one, with which it shares its block and its sync. */
-    void commitWithNext(Batch batch, Duration patience, Answer taker) {
-        Waiting waiting = new Waiting(batch, null, taker, Runnable::run, timings);
+    void commitWithNext(Batch batch, Duration patience, CommitCallback taker) {
+        PendingBatch waiting = new PendingBatch(batch, null, taker, Runnable::run, timings);
         join(waiting);
         CompletableFuture.delayedExecutor(patience.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
                 .execute(() -> {
@@ -243,26 +243,26 @@ final class CommitPipeline {
                 });
     }
 
-    private void join(Waiting waiting) {
+    private void join(PendingBatch waiting) {
         waiting.claims = indexes.claims(waiting.batch.operations());
-        room.acquireUninterruptibly(waiting.room());
+        room.acquireUninterruptibly(waiting.queueBytes());
         queue.add(waiting);
     }
 
     private void askForLeader() {
         if (leaderAsked.compareAndSet(false, true)) {
             try {
-                leaders.execute(this::leadForThoseWhoDoNotWait);
+                leaders.execute(this::leadAsyncBatches);
             } catch (RejectedExecutionException closed) {
-                leadForThoseWhoDoNotWait(); // The database is being closed. This thread answers the late batches.
+                leadAsyncBatches(); // The database is being closed. This thread answers the late batches.
             }
         }
     }
 
     /** Leads while no other thread does and the first batch in the queue is asynchronous. */
-    private void leadForThoseWhoDoNotWait() {
+    private void leadAsyncBatches() {
         leaderAsked.set(false);
-        for (Waiting next; (next = queue.peek()) != null; ) {
+        for (PendingBatch next; (next = queue.peek()) != null; ) {
             if (next.thread != null) {
                 LockSupport.unpark(next.thread);
                 return;
@@ -275,7 +275,7 @@ final class CommitPipeline {
     }
 
     /** Commits one group, or groups until the leader's own batch was handed over. */
-    private void lead(@Nullable Waiting own) {
+    private void lead(@Nullable PendingBatch own) {
         try {
             do {
                 replication.awaitRoom();
@@ -287,7 +287,7 @@ final class CommitPipeline {
     }
 
     private void wakeNext() {
-        Waiting next = queue.peek();
+        PendingBatch next = queue.peek();
         if (next == null) {
             return;
         }
@@ -298,12 +298,12 @@ final class CommitPipeline {
         }
     }
 
-    private void commitGroup(List<Waiting> group) {
+    private void commitGroup(List<PendingBatch> group) {
         if (group.isEmpty()) {
             return;
         }
         List<Batch> batches = new ArrayList<>(group.size());
-        for (Waiting waiting : group) {
+        for (PendingBatch waiting : group) {
             timings.record(Timings.Stage.QUEUE, waiting.handedIn);
             batches.add(waiting.batch);
         }
@@ -332,31 +332,31 @@ final class CommitPipeline {
         }
     }
 
-    private List<Waiting> takeGroup() {
-        List<Waiting> group = new ArrayList<>();
+    private List<PendingBatch> takeGroup() {
+        List<PendingBatch> group = new ArrayList<>();
         long entries = 0;
         long bytes = 0;
         long claims = 0;
-        for (Waiting next; (next = queue.peek()) != null; ) {
+        for (PendingBatch next; (next = queue.peek()) != null; ) {
             entries += next.batch.operations().size() + (next.batch.requestId() == null ? 0 : 1);
             bytes += next.batch.blockBytes();
             claims += next.claims;
             if (!group.isEmpty()
-                    && (entries > groupEntriesMax || bytes > GROUP_BYTES_MAX || claims > Claims.BATCH_MAX)) {
+                    && (entries > groupEntriesMax || bytes > GROUP_BYTES_MAX || claims > UniqueClaims.BATCH_MAX)) {
                 break;
             }
             next.taken = true;
             group.add(next);
             queue.remove();
-            room.release(next.room());
+            room.release(next.queueBytes());
         }
         return group;
     }
 
-    private void answer(List<Waiting> group, List<Outcome> outcomes) {
+    private void answer(List<PendingBatch> group, List<Outcome> outcomes) {
         for (int i = 0; i < group.size(); i++) {
             Outcome outcome = outcomes.get(i);
-            Waiting waiting = group.get(i);
+            PendingBatch waiting = group.get(i);
             timings.record(Timings.Stage.TOTAL, waiting.begun);
             if (outcome instanceof Outcome.Committed committed) {
                 answer(waiting, committed.commit(), null);
@@ -366,21 +366,21 @@ final class CommitPipeline {
         }
     }
 
-    private void fail(List<Waiting> group, Throwable failure) {
+    private void fail(List<PendingBatch> group, Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         IOException answer = cause instanceof IOException e ? e : LocalReplication.outcomeUnknown(failure);
-        for (Waiting waiting : group) {
+        for (PendingBatch waiting : group) {
             if (!waiting.isDone()) {
                 answer(waiting, null, answer);
             }
         }
     }
 
-    private void answer(Waiting waiting, @Nullable Commit commit, @Nullable Throwable failure) {
+    private void answer(PendingBatch waiting, @Nullable Commit commit, @Nullable Throwable failure) {
         waiting.commit = commit;
         waiting.failure = failure;
         Thread thread = waiting.thread;
-        Answer taker = waiting.taker;
+        CommitCallback taker = waiting.taker;
         Executor answers = waiting.answers;
         if (taker != null && answers != null) {
             give(taker, commit, failure, answers);
@@ -389,12 +389,13 @@ final class CommitPipeline {
         }
     }
 
-    private static void give(Answer taker, @Nullable Commit commit, @Nullable Throwable failure, Executor answers) {
+    private static void give(
+            CommitCallback taker, @Nullable Commit commit, @Nullable Throwable failure, Executor answers) {
         try {
-            answers.execute(() -> taker.give(commit, failure));
+            answers.execute(() -> taker.onComplete(commit, failure));
         } catch (RejectedExecutionException closed) {
             // The caller has shut down its executor. It still gets the answer.
-            taker.give(commit, failure);
+            taker.onComplete(commit, failure);
         }
     }
 

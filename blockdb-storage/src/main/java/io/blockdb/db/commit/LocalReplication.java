@@ -23,13 +23,13 @@ import java.util.concurrent.CompletableFuture;
  * require that, and publishes it.
  */
 public final class LocalReplication implements Replication {
-    private final Appender appender;
+    private final BlockAppender appender;
     private final LedgerState state;
     private final Clock clock;
     private final boolean syncBeforeAnswer;
 
     /** @param options if {@link Options#walSyncIntervalMillis} is 0, each group is synced before it is answered */
-    public LocalReplication(Appender appender, Options options) {
+    public LocalReplication(BlockAppender appender, Options options) {
         this.appender = appender;
         this.state = appender.state();
         this.clock = options.environment().clock();

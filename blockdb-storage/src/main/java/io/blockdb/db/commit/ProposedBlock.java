@@ -10,13 +10,13 @@ import io.blockdb.db.Planned;
 import io.blockdb.db.Proposal;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
-import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.index.LastBlockCache;
 import io.blockdb.db.rules.BatchDecider;
-import io.blockdb.db.rules.Catalog;
-import io.blockdb.db.rules.Genesis;
+import io.blockdb.db.rules.DecisionView;
+import io.blockdb.db.rules.GenesisRules;
 import io.blockdb.db.rules.OpenParts;
 import io.blockdb.db.rules.ShardsTable;
-import io.blockdb.db.rules.Standing;
+import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.db.rules.UniqueIndexes;
 import io.blockdb.ledger.BlockEntry;
 import io.blockdb.ledger.Ledger;
@@ -38,30 +38,30 @@ final class ProposedBlock {
     private final Proposal proposal;
     private final LedgerPoint before;
     private final @Nullable LedgerId ledgerId;
-    private final Standing standing;
+    private final DecisionView view;
     private final long timestamp;
     private final List<Decision> decisions;
 
     /** {@code head} and {@code ledgerId} are null if the ledger has no block yet. */
-    ProposedBlock(Proposal proposal, @Nullable LedgerPoint head, @Nullable LedgerId ledgerId, Standing standing) {
+    ProposedBlock(Proposal proposal, @Nullable LedgerPoint head, @Nullable LedgerId ledgerId, DecisionView view) {
         this.proposal = proposal;
         this.before = head == null ? Ledger.GENESIS : head;
         this.ledgerId = head == null ? proposal.ledgerId() : ledgerId;
-        this.standing = standing;
+        this.view = view;
         this.timestamp = Math.max(proposal.timestamp(), before.timestamp());
         this.decisions = new ArrayList<>(proposal.batches().size());
     }
 
     /** Decides all batches. The result tells which tables and which level they leave. */
-    BatchDecider decide(Catalog catalog, UniqueIndexes unique, OpenParts parts, int level) throws IOException {
+    BatchDecider decide(TableCatalog catalog, UniqueIndexes unique, OpenParts parts, int level) throws IOException {
         List<OpenPart> open = level < ShardsTable.LEVEL ? List.of() : parts.at(before.entries());
         BatchDecider decider =
-                new BatchDecider(standing, catalog, unique, open, level, ledgerId, timestamp, proposal.timestamp());
+                new BatchDecider(view, catalog, unique, open, level, ledgerId, timestamp, proposal.timestamp());
         for (Batch batch : proposal.batches()) {
             String unfit = timestamp > EntryLeaf.NUMBER_MAX
                     ? "the proposal's time " + timestamp
                             + " is over 2^53 - 1; correct the clock of the node that proposes"
-                    : Genesis.problem(
+                    : GenesisRules.problem(
                             batch,
                             !before.isGenesis(),
                             proposal.ledgerId() != null,
@@ -80,15 +80,15 @@ final class ProposedBlock {
 
     /** What the accepted batches add. */
     List<Planned> planned() {
-        return standing.planned();
+        return view.planned();
     }
 
     /** For each decision that names a batch of an earlier block, the header of that block; null for the others. */
-    List<@Nullable BlockHeader> earlierBlocks(LastBlock lastBlock) throws IOException {
+    List<@Nullable BlockHeader> earlierBlocks(LastBlockCache lastBlock) throws IOException {
         List<@Nullable BlockHeader> headers = new ArrayList<>(decisions.size());
         for (Decision decision : decisions) {
             headers.add(
-                    decision instanceof Decision.Existing existing && existing.sequence() < standing.firstSequence()
+                    decision instanceof Decision.Existing existing && existing.sequence() < view.firstSequence()
                             ? lastBlock.of(existing.sequence()).header()
                             : null);
         }
@@ -100,7 +100,7 @@ final class ProposedBlock {
         List<Planned> planned = planned();
         List<BlockEntry> entries = new ArrayList<>(planned.size());
         for (int i = 0; i < planned.size(); i++) {
-            entries.add(planned.get(i).encode(standing.author(i), standing.isJoined(i)));
+            entries.add(planned.get(i).encode(view.author(i), view.isJoined(i)));
         }
         return entries;
     }

@@ -3,13 +3,13 @@ package io.blockdb.db.commit;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.LastBlock;
-import io.blockdb.db.rules.Protection;
+import io.blockdb.db.index.LastBlockCache;
+import io.blockdb.db.rules.ErasureProtection;
 import io.blockdb.db.rules.RetentionTable;
 import io.blockdb.db.rules.SweepsTable;
 import io.blockdb.db.state.LedgerState;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.db.state.RetentionReader;
-import io.blockdb.db.state.View;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
@@ -37,22 +37,26 @@ record SweepStep(List<Long> due, SweepsTable.Progress progress, boolean last) {
      * @param known what this process remembers. Steps that erase nothing are not in the ledger
      */
     static SweepStep find(
-            LedgerState state, LastBlock blocks, View view, TableName table, SweepsTable.@Nullable Progress known)
+            LedgerState state,
+            LastBlockCache blocks,
+            ReadView view,
+            TableName table,
+            SweepsTable.@Nullable Progress known)
             throws IOException {
         SweepsTable.Progress from = start(view, table, known);
-        Protection protection = RetentionReader.protection(view, table);
+        ErasureProtection protection = RetentionReader.protection(view, table);
         List<Long> due = new ArrayList<>();
         long held = from.held();
         long next = from.next();
         for (; next < view.entries() && next - from.next() < ENTRIES_MAX && due.size() < ERASURES_MAX; next++) {
             LedgerBlock block = blocks.of(next);
             long written = block.header().timestamp();
-            if (Protection.reaches(written, protection.rule().eraseAfter()) > view.timeMicros()) {
+            if (ErasureProtection.reaches(written, protection.rule().eraseAfter()) > view.timeMicros()) {
                 return new SweepStep(due, new SweepsTable.Progress(next, held, view.entries()), true);
             }
             EntryLeaf leaf = block.leaf((int) (next - block.header().firstSequence()));
             if (leaf.saltLength() > 0 && leaf.isOf(table) && !state.isErased(next)) {
-                if (protection.obstacle(leaf.key(), written, view.timeMicros()) == null) {
+                if (protection.blockingReason(leaf.key(), written, view.timeMicros()) == null) {
                     due.add(next);
                 } else if (held < 0) {
                     held = next;
@@ -62,7 +66,7 @@ record SweepStep(List<Long> due, SweepsTable.Progress progress, boolean last) {
         return new SweepStep(due, new SweepsTable.Progress(next, held, view.entries()), next >= view.entries());
     }
 
-    private static SweepsTable.Progress start(View view, TableName table, SweepsTable.@Nullable Progress known)
+    private static SweepsTable.Progress start(ReadView view, TableName table, SweepsTable.@Nullable Progress known)
             throws IOException {
         byte[] key = RetentionTable.key(table);
         byte[] value = view.get(SystemTables.SWEEPS, key);

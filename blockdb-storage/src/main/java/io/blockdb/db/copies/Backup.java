@@ -20,9 +20,9 @@ import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.DivergedException;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerCopy;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.sstable.SstableFormat;
 import java.io.IOException;
@@ -164,7 +164,7 @@ public final class Backup {
                 : null;
         try (PinnedIndex index = PinnedIndex.of(fileSystem, source.root(), open, options.readOnly())) {
             Checkpoint noted = checkpoint(current, newest);
-            Version version = index.version();
+            IndexVersion version = index.version();
             LedgerPoint wanted = through(noted, version);
             if (before != null && before.head().blocks() > wanted.blocks()) {
                 throw new BackupRefusedException(target.root() + " contains "
@@ -176,12 +176,12 @@ public final class Backup {
                 BackupFormat.write(
                         fileSystem, target.root(), BackupFormat.PART_NAME, content(ledgerId, wanted, false, false));
             }
-            bytesTotal = open.ledger().survey().bytes() + version.totalBytes();
+            bytesTotal = open.ledger().fileStats().bytes() + version.totalBytes();
             List<BackupFormat.File> files = new ArrayList<>();
             LedgerPoint through =
                     copyLedger(target, ledgerId, before == null ? Ledger.GENESIS : before.head(), wanted, files);
             files.addAll(copyIndex(target, index));
-            StampCopy.between(options.environment(), source.root(), target.root(), ledgerId, through.blocks());
+            TimeStampCopier.between(options.environment(), source.root(), target.root(), ledgerId, through.blocks());
             boolean keys = copyKeys(target) || (before != null && before.keys());
             long covered = writeCheckpoint(target, noted, through);
             if (options.readOnly() && covered < through.blocks() && notSigned.isEmpty()) {
@@ -253,7 +253,7 @@ public final class Backup {
     }
 
     /** The end of the copy: the end of the checkpoint, unless the index goes further or none was signed now. */
-    private LedgerPoint through(@Nullable Checkpoint noted, Version version) throws IOException {
+    private LedgerPoint through(@Nullable Checkpoint noted, IndexVersion version) throws IOException {
         LedgerPoint reached = version.reached();
         if (!options.readOnly() && notSigned.isEmpty()) {
             if (noted != null && noted.treeSize() > 0 && (reached == null || noted.treeSize() >= reached.blocks())) {
@@ -322,7 +322,7 @@ public final class Backup {
         return head;
     }
 
-    private void count(LedgerCopy.How what, long size) {
+    private void count(LedgerCopy.CopyMode what, long size) {
         switch (what) {
             case KEPT -> kept++;
             case LINKED -> linked++;
@@ -338,7 +338,7 @@ public final class Backup {
      * backup is complete.
      */
     private List<BackupFormat.File> copyIndex(DataDirectory target, PinnedIndex index) throws IOException {
-        Version version = index.version();
+        IndexVersion version = index.version();
         List<BackupFormat.File> files = new ArrayList<>();
         for (SstableInfo info : version.files()) {
             Path to = SstableFormat.path(target.root(), info.fileNumber());
@@ -352,7 +352,7 @@ public final class Backup {
         } else if (fileSystem.exists(target.index().resolve(Manifest.FILE_NAME))) {
             // The database has rebuilt its index since the earlier backup, whose manifest names files that are deleted
             // now.
-            Manifest.write(fileSystem, target.index(), Version.begun());
+            Manifest.write(fileSystem, target.index(), IndexVersion.begun());
         }
         return files;
     }
@@ -372,7 +372,7 @@ public final class Backup {
         return any;
     }
 
-    private void finish(DataDirectory target, BackupFormat.Content content, Version version) throws IOException {
+    private void finish(DataDirectory target, BackupFormat.Content content, IndexVersion version) throws IOException {
         BackupFormat.write(fileSystem, target.root(), BackupFormat.FILE_NAME, content);
         Path part = target.root().resolve(BackupFormat.PART_NAME);
         if (fileSystem.exists(part)) {
@@ -397,7 +397,7 @@ public final class Backup {
             return false;
         }
         KnownBackups.record(
-                fileSystem, source.root(), new KnownBackups.Known(target.root(), time, through.blocks() - 1));
+                fileSystem, source.root(), new KnownBackups.KnownBackup(target.root(), time, through.blocks() - 1));
         return true;
     }
 }

@@ -10,7 +10,7 @@ import io.blockdb.db.format.BackupFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.db.format.KnownBackups;
-import io.blockdb.db.signing.Signatures;
+import io.blockdb.db.signing.CheckpointSignatures;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.ledger.DivergedException;
@@ -112,7 +112,8 @@ public final class BackupRestore {
             throw new BackupRefusedException(from.root() + " cannot be proved: " + e.getMessage(), e);
         }
         // The stamps of all shards lie at the top of a data directory.
-        StampCopy.between(options.environment(), from.root(), place.temporary(), report.ledgerId(), report.blocks());
+        TimeStampCopier.between(
+                options.environment(), from.root(), place.temporary(), report.ledgerId(), report.blocks());
         opener.openAndClose(temporary, options.withCheckpointAtClose(false));
         return report;
     }
@@ -154,7 +155,7 @@ public final class BackupRestore {
                         options.diskReserve(),
                         this::progress)
                 .run(Ledger.GENESIS, content.head());
-        LedgerProof proof = new LedgerProof(checkpoint == null ? 0 : checkpoint.treeSize());
+        LedgerIntegrityCheck proof = new LedgerIntegrityCheck(checkpoint == null ? 0 : checkpoint.treeSize());
         try (Ledger ledger = Ledger.open(
                 options.environment(),
                 to.ledger(),
@@ -180,7 +181,7 @@ public final class BackupRestore {
         KnownBackups.record(
                 fileSystem,
                 to.root(),
-                new KnownBackups.Known(
+                new KnownBackups.KnownBackup(
                         backup, content.timeMicros(), content.head().blocks() - 1));
         return new RestoreReport(
                 content.ledgerId(),
@@ -217,7 +218,7 @@ public final class BackupRestore {
         }
     }
 
-    private void check(Path root, Checkpoint checkpoint, LedgerProof proof, BackupFormat.Content content)
+    private void check(Path root, Checkpoint checkpoint, LedgerIntegrityCheck proof, BackupFormat.Content content)
             throws BackupRefusedException {
         String where = root + " cannot be proved: ";
         if (!checkpoint.origin().ledgerId().equals(content.ledgerId())) {
@@ -237,7 +238,7 @@ public final class BackupRestore {
         } catch (ProofException e) {
             throw new BackupRefusedException(where + e.getMessage(), e);
         }
-        String problem = verifier == null ? Signatures.problem(checkpoint, proof.keys()) : null;
+        String problem = verifier == null ? CheckpointSignatures.problem(checkpoint, proof.keys()) : null;
         if (problem != null) {
             throw new BackupRefusedException(where + problem);
         }

@@ -26,7 +26,7 @@ public final class BucketAudit {
     private final BucketObjects objects;
     private final List<CheckpointVerifier> trusted;
     private final CopyProgress progress;
-    private final List<BucketLedger> ledgers = new ArrayList<>();
+    private final List<BucketLedgerVerifier> ledgers = new ArrayList<>();
 
     /** Takes blocks whose hashes are right. Their checkpoint is checked at the end. */
     interface Receiver {
@@ -34,13 +34,13 @@ public final class BucketAudit {
     }
 
     /** Names the restore points that must be compared with the steps, in order. */
-    interface Points {
+    interface RestorePointSource {
         /** Returns null if no more come before {@code newest}. */
         @Nullable
         Point next(Point newest) throws IOException;
     }
 
-    private record Loaded(Step step, List<Values> values, int bytes) {}
+    private record LoadedStep(Step step, List<Values> values, int bytes) {}
 
     public BucketAudit(BucketObjects objects, List<CheckpointVerifier> trusted, CopyProgress progress) {
         this.objects = objects;
@@ -50,7 +50,7 @@ public final class BucketAudit {
 
     /** As {@code ContinuousBackup.verify}. */
     public BucketReport verify() throws IOException {
-        try (ReadAhead<Point> points = new ReadAhead<>(objects::point, point -> 0)) {
+        try (ObjectPrefetcher<Point> points = new ObjectPrefetcher<>(objects::point, point -> 0)) {
             BucketReport read = read(
                     newest(),
                     newest -> points.position() < newest.number() ? points.next(newest.number()) : null,
@@ -85,10 +85,10 @@ public final class BucketAudit {
     }
 
     /** Reads up to a point. Goes on to a newer one if a server has removed an erased value meanwhile. */
-    BucketReport read(Point first, Points older, Receiver receiver) throws IOException {
-        first.shards().forEach(shard -> ledgers.add(new BucketLedger()));
+    BucketReport read(Point first, RestorePointSource older, Receiver receiver) throws IOException {
+        first.shards().forEach(shard -> ledgers.add(new BucketLedgerVerifier()));
         Point goal = first;
-        try (ReadAhead<Loaded> steps = new ReadAhead<>(this::load, Loaded::bytes)) {
+        try (ObjectPrefetcher<LoadedStep> steps = new ObjectPrefetcher<>(this::load, LoadedStep::bytes)) {
             while (true) {
                 requireShards(goal.shards().size(), "points/");
                 for (int shard = 0; shard < ledgers.size(); shard++) {
@@ -109,7 +109,7 @@ public final class BucketAudit {
         }
         List<RestoreReport> reports = new ArrayList<>();
         long kept = 0;
-        for (BucketLedger ledger : ledgers) {
+        for (BucketLedgerVerifier ledger : ledgers) {
             reports.add(ledger.prove(trusted));
             kept += ledger.erasures().kept().size();
         }
@@ -117,9 +117,10 @@ public final class BucketAudit {
                 reports, goal.time(), objects.bytesRead(), 0, 0, objects.hasStep(goal.steps()), kept, 0);
     }
 
-    private void readTo(Point point, Point goal, ReadAhead<Loaded> steps, Receiver receiver) throws IOException {
+    private void readTo(Point point, Point goal, ObjectPrefetcher<LoadedStep> steps, Receiver receiver)
+            throws IOException {
         while (steps.position() < Math.min(point.steps(), goal.steps())) {
-            Loaded next = steps.next(goal.steps());
+            LoadedStep next = steps.next(goal.steps());
             requireShards(next.values.size(), "steps/");
             for (int shard = 0; shard < ledgers.size(); shard++) {
                 ledgers.get(shard).add(next.step.shards().get(shard), next.values.get(shard));
@@ -149,7 +150,7 @@ public final class BucketAudit {
         }
     }
 
-    private Loaded load(long number, int limit) throws IOException {
+    private LoadedStep load(long number, int limit) throws IOException {
         Step step = objects.step(number, limit);
         List<Values> all = new ArrayList<>();
         int valueBytes = 0;
@@ -165,6 +166,6 @@ public final class BucketAudit {
             valueBytes += values.bytes();
             all.add(values);
         }
-        return new Loaded(step, all, step.bytes() + valueBytes);
+        return new LoadedStep(step, all, step.bytes() + valueBytes);
     }
 }

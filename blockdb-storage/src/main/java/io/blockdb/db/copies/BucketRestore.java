@@ -40,7 +40,7 @@ public final class BucketRestore {
     private final Options options;
     private final FileSystem fileSystem;
     private final Opener opener;
-    private final List<RestoredLedger> ledgers = new ArrayList<>();
+    private final List<LedgerRestoreWriter> ledgers = new ArrayList<>();
 
     /**
      * What a restored ledger says of shards.
@@ -48,12 +48,12 @@ public final class BucketRestore {
      * @param layout null if it is no shard
      * @param parts those of transactions that have not ended
      */
-    public record Opened(@Nullable ShardLayout layout, List<OpenPart> parts) {}
+    public record ShardState(@Nullable ShardLayout layout, List<OpenPart> parts) {}
 
     /** Opens a restored ledger once, which builds its index and overwrites erased values. */
     @FunctionalInterface
     public interface Opener {
-        Opened openAndClose(Path directory, Options options) throws IOException;
+        ShardState openAndClose(Path directory, Options options) throws IOException;
     }
 
     public BucketRestore(BucketObjects objects, Path directory, Options options, Opener opener) {
@@ -80,7 +80,8 @@ public final class BucketRestore {
         for (int shard = 0; shard < ledgers.size(); shard++) {
             check(opener.openAndClose(place(temporary, shard), options), shard, report.ledgers());
         }
-        StampCopy stamps = new StampCopy(Buckets.directory(options.environment(), temporary), Duration.ZERO);
+        TimeStampCopier stamps =
+                new TimeStampCopier(Buckets.directory(options.environment(), temporary), Duration.ZERO);
         for (RestoreReport ledger : report.ledgers()) {
             stamps.copy(objects.bucket(), ledger.ledgerId(), ledger.blocks());
         }
@@ -110,7 +111,7 @@ public final class BucketRestore {
                 long last = cut != null
                         ? cut.ends().get(shard).blocks() - 1
                         : Objects.requireNonNullElse(height, Long.MAX_VALUE);
-                ledgers.add(new RestoredLedger(place(temporary, shard), options, last, time));
+                ledgers.add(new LedgerRestoreWriter(place(temporary, shard), options, last, time));
             }
             Queue<Point> used = new ArrayDeque<>(cut == null ? List.of() : List.of(cut));
             return finish(audit.read(
@@ -142,7 +143,7 @@ public final class BucketRestore {
 
     private void close(int first) throws IOException {
         if (first < ledgers.size()) {
-            RestoredLedger ledger = ledgers.get(first);
+            LedgerRestoreWriter ledger = ledgers.get(first);
             try (ledger) {
                 close(first + 1);
             }
@@ -156,7 +157,7 @@ public final class BucketRestore {
         long leftOut = 0;
         long erasedLater = 0;
         for (int shard = 0; shard < ledgers.size(); shard++) {
-            RestoredLedger ledger = ledgers.get(shard);
+            LedgerRestoreWriter ledger = ledgers.get(shard);
             RestoreReport proved = whole.ledgers().get(shard);
             reports.add(ledger.finish(
                     proved, signed == null ? null : signed.shards().get(shard).checkpoint()));
@@ -176,7 +177,7 @@ public final class BucketRestore {
         return all;
     }
 
-    private void check(Opened opened, int shard, List<RestoreReport> all) throws BackupRefusedException {
+    private void check(ShardState opened, int shard, List<RestoreReport> all) throws BackupRefusedException {
         ShardLayout layout = opened.layout();
         boolean fits = layout == null
                 ? all.size() == 1

@@ -75,7 +75,7 @@ public final class CutBackup {
     public void addStamps(Path dataDirectory, BackupReport written) throws IOException {
         for (int shard = 0; shard < sources.size(); shard++) {
             BackupReport one = written.shards().get(shard);
-            StampCopy.between(
+            TimeStampCopier.between(
                     options.environment(),
                     dataDirectory,
                     target.resolve(ShardCopy.name(shard)),

@@ -15,10 +15,10 @@ import io.blockdb.db.index.FieldIndex;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerCopy;
-import io.blockdb.ledger.LedgerMend;
-import io.blockdb.ledger.SegmentPlan;
+import io.blockdb.ledger.LedgerRepairer;
+import io.blockdb.ledger.SegmentRepairPlan;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
-import io.blockdb.manifest.Version;
 import io.blockdb.proof.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * from it.
  *
  * <ol>
- * <li>Repair a damaged ledger with {@link LedgerMend}. Headers and seals are restored from the surrounding data. Blocks
+ * <li>Repair a damaged ledger with {@link LedgerRepairer}. Headers and seals are restored from the surrounding data. Blocks
  *   are taken only from the given copy, and only if the blocks on both sides of the gap confirm them. All erasures are
  *   carried out again.
  * <li>If blocks remain lost, stop. The report lists them, with the keys that the index still knows. The index is kept,
@@ -103,11 +103,11 @@ public final class DatabaseRepair {
         List<Path> unfinished;
         try (DataDirectory data = DataDirectory.open(fileSystem, root, false, false)) {
             unfinished = Quarantine.unfinished(fileSystem, root);
-            boolean mended = mendLedger(data, quarantine);
+            boolean mended = repairLedger(data, quarantine);
             if (!losses.isEmpty() || !notRepaired.isEmpty()) {
                 return ended(quarantine);
             }
-            rebuild = giveUpDerived(data, quarantine, mended || !unfinished.isEmpty()) || erasuresAgain;
+            rebuild = discardDerived(data, quarantine, mended || !unfinished.isEmpty()) || erasuresAgain;
             // The ledger is good except for the reported damage. Damage of other files does not prevent rebuilding.
             rebuild &= notRepaired.isEmpty();
             for (String file : findings.keySet()) {
@@ -158,22 +158,22 @@ public final class DatabaseRepair {
     }
 
     /** Repairs a damaged ledger. Returns whether a segment was replaced. */
-    private boolean mendLedger(DataDirectory data, Quarantine quarantine) throws IOException {
+    private boolean repairLedger(DataDirectory data, Quarantine quarantine) throws IOException {
         boolean damaged = findings.keySet().stream().anyMatch(file -> isLedger(file) && !file.equals(HEAD));
         if (!damaged) {
             return false;
         }
         if (copy == null) {
-            return mendLedger(data, quarantine, null);
+            return repairLedger(data, quarantine, null);
         }
         try (DataDirectory good = DataDirectory.open(fileSystem, copy, true, false)) {
-            return mendLedger(data, quarantine, good);
+            return repairLedger(data, quarantine, good);
         }
     }
 
-    private boolean mendLedger(DataDirectory data, Quarantine quarantine, @Nullable DataDirectory good)
+    private boolean repairLedger(DataDirectory data, Quarantine quarantine, @Nullable DataDirectory good)
             throws IOException {
-        Version version = manifest(data);
+        IndexVersion version = manifest(data);
         LedgerId copyId = good == null ? null : Ledger.idOf(fileSystem, good.ledger());
         LedgerId id = Ledger.idOf(fileSystem, data.ledger());
         if (id == null) {
@@ -192,12 +192,12 @@ public final class DatabaseRepair {
             notRepaired.add(LEDGER + ": the id of the ledger is unknown, because no segment is readable");
             return false;
         }
-        LedgerMend.Result found = mend(data, good, id, version, false);
+        LedgerRepairer.Result found = runRepairer(data, good, id, version, false);
         if (good != null && !found.lost().isEmpty()) {
-            LedgerMend.Result other = mend(data, good, id, version, true);
+            LedgerRepairer.Result other = runRepairer(data, good, id, version, true);
             found = other.lost().size() < found.lost().size() ? other : found;
         }
-        for (SegmentPlan plan : found.plans()) {
+        for (SegmentRepairPlan plan : found.plans()) {
             plan.write(fileSystem);
             if (plan.replaces()) {
                 quarantine.keep(plan.name(), findings.getOrDefault(plan.name(), "damaged"));
@@ -210,12 +210,12 @@ public final class DatabaseRepair {
                 || (found.lost().isEmpty() && found.valuesLost().isEmpty())) {
             forgetErasures(data, version);
         }
-        for (SegmentPlan plan : found.plans()) {
+        for (SegmentRepairPlan plan : found.plans()) {
             plan.install(fileSystem);
             steps.add(new RepairReport.Step(plan.name(), String.join(", ", plan.changeTexts())));
         }
-        for (LedgerMend.Lost lost : found.lost()) {
-            lose(lost);
+        for (LedgerRepairer.LostRange lost : found.lost()) {
+            recordLoss(lost);
         }
         for (long sequence : found.valuesLost()) {
             notRepaired.add("The value of sequence " + sequence + " is missing or altered, but no entry erases it"
@@ -233,17 +233,21 @@ public final class DatabaseRepair {
      * from the copy may contain one. From here on, a crash cannot leave an erased value that is recorded as
      * overwritten.
      */
-    private void forgetErasures(DataDirectory data, @Nullable Version version) throws IOException {
+    private void forgetErasures(DataDirectory data, @Nullable IndexVersion version) throws IOException {
         erasuresAgain = true;
         if (version != null && version.erasuresDoneThrough() > 0) {
             Manifest.write(fileSystem, data.index(), version.withoutErasures());
         }
     }
 
-    private LedgerMend.Result mend(
-            DataDirectory data, @Nullable DataDirectory good, LedgerId id, @Nullable Version version, boolean copyFirst)
+    private LedgerRepairer.Result runRepairer(
+            DataDirectory data,
+            @Nullable DataDirectory good,
+            LedgerId id,
+            @Nullable IndexVersion version,
+            boolean copyFirst)
             throws IOException {
-        return new LedgerMend(
+        return new LedgerRepairer(
                         fileSystem,
                         data.ledger(),
                         good == null ? null : good.ledger(),
@@ -255,7 +259,7 @@ public final class DatabaseRepair {
                 .run();
     }
 
-    private void lose(LedgerMend.Lost lost) throws IOException {
+    private void recordLoss(LedgerRepairer.LostRange lost) throws IOException {
         long end = lost.toSequence() < 0 ? Long.MAX_VALUE : lost.toSequence();
         losses.add(new RepairReport.Loss(
                 lost.file(),
@@ -263,10 +267,10 @@ public final class DatabaseRepair {
                 lost.toHeight(),
                 lost.fromSequence(),
                 lost.toSequence(),
-                new LostKeys(fileSystem, root).find(lost.fromSequence(), end)));
+                new LostKeyFinder(fileSystem, root).find(lost.fromSequence(), end)));
     }
 
-    private @Nullable Version manifest(DataDirectory data) throws IOException {
+    private @Nullable IndexVersion manifest(DataDirectory data) throws IOException {
         try {
             return Manifest.read(fileSystem, data.index());
         } catch (CorruptionException | UnsupportedFormatException e) {
@@ -282,15 +286,16 @@ public final class DatabaseRepair {
     }
 
     /** The root of the newest signed checkpoint in the anchor, or null. */
-    private LedgerMend.@Nullable Anchor anchor(DataDirectory data, LedgerId id) throws IOException {
+    private LedgerRepairer.@Nullable Anchor anchor(DataDirectory data, LedgerId id) throws IOException {
         Checkpoint signed = AnchorFormat.readUnverified(fileSystem, data.keys());
         return signed == null || !signed.origin().ledgerId().equals(id)
                 ? null
-                : new LedgerMend.Anchor(signed.treeSize(), signed.root());
+                : new LedgerRepairer.Anchor(signed.treeSize(), signed.root());
     }
 
     /** Points of the ledger that are known to have been on disk. */
-    private List<LedgerPoint> evidence(DataDirectory data, @Nullable Version version, LedgerId id) throws IOException {
+    private List<LedgerPoint> evidence(DataDirectory data, @Nullable IndexVersion version, LedgerId id)
+            throws IOException {
         List<LedgerPoint> points = new ArrayList<>();
         LedgerPoint reached = version == null || !Objects.equals(id, version.ledgerId()) ? null : version.reached();
         if (reached != null) {
@@ -313,7 +318,7 @@ public final class DatabaseRepair {
      * @param all whether to discard all derived files
      * @return whether there is anything to rebuild
      */
-    private boolean giveUpDerived(DataDirectory data, Quarantine quarantine, boolean all) throws IOException {
+    private boolean discardDerived(DataDirectory data, Quarantine quarantine, boolean all) throws IOException {
         List<String> damaged =
                 findings.keySet().stream().filter(DatabaseRepair::isDerived).toList();
         boolean head = findings.containsKey(HEAD);
@@ -321,7 +326,7 @@ public final class DatabaseRepair {
             return false;
         }
         String manifest = INDEX + Manifest.FILE_NAME;
-        Version version = manifest(data);
+        IndexVersion version = manifest(data);
         LedgerId id = Ledger.idOf(fileSystem, data.ledger());
         LedgerPoint reached = version == null || !Objects.equals(id, version.ledgerId()) ? null : version.reached();
         for (String file : damaged) {
@@ -372,7 +377,7 @@ public final class DatabaseRepair {
                 }
             }
         }
-        giveUpTree(damaged, all);
+        discardTree(damaged, all);
         return true;
     }
 
@@ -380,7 +385,7 @@ public final class DatabaseRepair {
         steps.add(new RepairReport.Step(file, "moved to quarantine; the index was rebuilt from the ledger"));
     }
 
-    private void giveUpTree(List<String> damaged, boolean all) throws IOException {
+    private void discardTree(List<String> damaged, boolean all) throws IOException {
         boolean tree = all || damaged.stream().anyMatch(file -> file.startsWith(TREE));
         Path directory = root.resolve(TREE);
         if (!tree || !fileSystem.exists(directory)) {

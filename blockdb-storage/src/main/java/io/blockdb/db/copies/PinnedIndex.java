@@ -1,13 +1,13 @@
 package io.blockdb.db.copies;
 
 import io.blockdb.db.format.FileCopies;
-import io.blockdb.db.index.LiveTables;
+import io.blockdb.db.index.LiveSstables;
 import io.blockdb.db.index.OpenLedger;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.ledger.LedgerCopy.How;
+import io.blockdb.ledger.LedgerCopy.CopyMode;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.sstable.SstableFormat;
 import java.io.Closeable;
 import java.io.IOException;
@@ -26,12 +26,12 @@ final class PinnedIndex implements Closeable {
     private final FileSystem fileSystem;
     private final FileCopies copies;
     private final Path root;
-    private final LiveTables tables;
+    private final LiveSstables tables;
 
     /** By file number. Empty if this process is the writer. */
     private final Map<Long, ReadableFile> opened = new HashMap<>();
 
-    private PinnedIndex(FileSystem fileSystem, Path root, LiveTables tables) {
+    private PinnedIndex(FileSystem fileSystem, Path root, LiveSstables tables) {
         this.fileSystem = fileSystem;
         this.copies = new FileCopies(fileSystem);
         this.root = root;
@@ -41,7 +41,7 @@ final class PinnedIndex implements Closeable {
     /** Pins the current version of the database in a directory. */
     static PinnedIndex of(FileSystem fileSystem, Path root, OpenLedger open, boolean readOnly) throws IOException {
         while (true) {
-            LiveTables tables = open.index().state().tables();
+            LiveSstables tables = open.index().state().tables();
             if (!tables.acquire()) {
                 continue;
             }
@@ -72,19 +72,19 @@ final class PinnedIndex implements Closeable {
         }
     }
 
-    Version version() {
+    IndexVersion version() {
         return tables.version();
     }
 
     /** Gives a file the content of one SSTable, and says how. */
-    How copy(long fileNumber, Path to, boolean link) throws IOException {
+    CopyMode copy(long fileNumber, Path to, boolean link) throws IOException {
         Path from = SstableFormat.path(root, fileNumber);
         ReadableFile content = opened.get(fileNumber);
         if (content != null) {
-            return link && linkIfSame(from, content, to) ? How.LINKED : keepOrCopy(content, to);
+            return link && linkIfSame(from, content, to) ? CopyMode.LINKED : keepOrCopy(content, to);
         }
         if (link && copies.link(from, to)) {
-            return How.LINKED;
+            return CopyMode.LINKED;
         }
         try (ReadableFile file = fileSystem.openForReading(from)) {
             return keepOrCopy(file, to);
@@ -100,12 +100,12 @@ final class PinnedIndex implements Closeable {
         }
     }
 
-    private How keepOrCopy(ReadableFile content, Path to) throws IOException {
+    private CopyMode keepOrCopy(ReadableFile content, Path to) throws IOException {
         if (copies.same(content, to)) {
-            return How.KEPT;
+            return CopyMode.KEPT;
         }
         copies.copy(content, to, false);
-        return How.COPIED;
+        return CopyMode.COPIED;
     }
 
     @Override

@@ -13,10 +13,10 @@ import io.blockdb.db.format.BackupFormat;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.FileCopies;
 import io.blockdb.io.FileSystem;
-import io.blockdb.ledger.AbsentValues;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
+import io.blockdb.ledger.MissingValueCheck;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.MalformedException;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class ShardCopy {
     private final FileSystem fileSystem;
     private final BackupSource source;
     private final List<BackupFormat.File> filesBefore;
-    private final AbsentValues values = new AbsentValues();
+    private final MissingValueCheck values = new MissingValueCheck();
 
     /** The end of what this run or the earlier backup has read back. */
     private LedgerPoint checked;

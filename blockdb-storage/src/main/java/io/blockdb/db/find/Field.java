@@ -10,11 +10,11 @@ import java.util.stream.Collectors;
  * @param path the names that lead to it
  * @param as how its value is read
  */
-record Field(List<String> path, As as) {
+record Field(List<String> path, Conversion as) {
     private static final String PLAIN_SIGNS = "_$@/-";
 
     /** How the value of a field is read. */
-    enum As {
+    enum Conversion {
         /** Numbers, texts, true and false, as they are. */
         VALUE(""),
         /** Numbers, and texts that are numbers. */
@@ -24,7 +24,7 @@ record Field(List<String> path, As as) {
 
         private final String suffix;
 
-        As(String suffix) {
+        Conversion(String suffix) {
             this.suffix = suffix;
         }
     }

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
  * A condition: the values of a field that are found. All conditions on a field together are one range, so one element
  * of an array must fulfil all of them.
  *
- * @param from the first value, encoded by {@link Ordered}
+ * @param from the first value, encoded by {@link OrderedEncoding}
  * @param to the first value behind the range; null for none
  */
-record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Where.Test {
+record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements WhereClause.Expression {
     private static final byte[] FIRST = {};
 
     /** Ten times the longest number in a value. Parsing takes quadratic time. */
@@ -23,10 +23,10 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
     }
 
     /** Reads what follows the field in a comparison, such as {@code >= 1000}. */
-    static FieldRange read(Field field, Words in) {
+    static FieldRange read(Field field, QueryTokenizer in) {
         if (in.take("starts with")) {
-            byte[] prefix = Ordered.textPrefix(text(field, in));
-            return new FieldRange(field, prefix, Ordered.behind(prefix));
+            byte[] prefix = OrderedEncoding.textPrefix(text(field, in));
+            return new FieldRange(field, prefix, OrderedEncoding.prefixSuccessor(prefix));
         }
         boolean below = in.take("<");
         boolean above = !below && in.take(">");
@@ -37,14 +37,15 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
         FieldRange value = equalTo(field, in);
         byte[] type = {value.from[0]};
         if (above) {
-            return new FieldRange(field, equal || value.to == null ? value.from : value.to, Ordered.behind(type));
+            return new FieldRange(
+                    field, equal || value.to == null ? value.from : value.to, OrderedEncoding.prefixSuccessor(type));
         }
         return new FieldRange(field, below ? type : value.from, equal ? value.to : value.from);
     }
 
     /** Reads the text that a field has at its beginning, or anywhere. */
-    static String text(Field field, Words in) {
-        if (field.as() != Field.As.VALUE || !in.isQuoted()) {
+    static String text(Field field, QueryTokenizer in) {
+        if (field.as() != Field.Conversion.VALUE || !in.isQuoted()) {
             throw in.expected("a text in quotes, and a field without a type,");
         }
         String text = in.quoted();
@@ -53,26 +54,29 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
     }
 
     /** Reads a value. A date is equal to every time of its day. */
-    static FieldRange equalTo(Field field, Words in) {
+    static FieldRange equalTo(Field field, QueryTokenizer in) {
         boolean isText = in.isQuoted();
         String word = isText ? in.quoted() : in.word();
         try {
             byte[] value = switch (field.as()) {
-                case TIME -> Ordered.time(Times.micros(word));
+                case TIME -> OrderedEncoding.time(FieldTimeParser.micros(word));
                 case NUMBER -> number(word);
-                case VALUE -> isText ? Ordered.text(word) : plain(word);
+                case VALUE -> isText ? OrderedEncoding.text(word) : plain(word);
             };
             in.skipSpace();
-            boolean isDay = field.as() == Field.As.TIME && Times.isDate(word);
+            boolean isDay = field.as() == Field.Conversion.TIME && FieldTimeParser.isDate(word);
             return new FieldRange(
                     field,
                     value,
-                    isDay ? Ordered.time(Times.micros(word) + Times.MICROS_OF_DAY) : Ordered.behind(value));
+                    isDay
+                            ? OrderedEncoding.time(FieldTimeParser.micros(word) + FieldTimeParser.MICROS_OF_DAY)
+                            : OrderedEncoding.prefixSuccessor(value));
         } catch (NumberFormatException e) {
             in.back(isText ? "" : word);
-            throw in.expected(field.as() == Field.As.NUMBER ? "a number" : "a number, true, false or a text in quotes");
+            throw in.expected(
+                    field.as() == Field.Conversion.NUMBER ? "a number" : "a number, true, false or a text in quotes");
         } catch (IllegalArgumentException e) {
-            throw field.as() != Field.As.TIME
+            throw field.as() != Field.Conversion.TIME
                     ? e
                     : new IllegalArgumentException(
                             "'" + word + "' is not a time: write it like 2026-06-30 or 2026-06-30T23:59:59+02:00", e);
@@ -81,8 +85,8 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
 
     private static byte[] plain(String word) {
         return switch (word) {
-            case "true" -> Ordered.truth(true);
-            case "false" -> Ordered.truth(false);
+            case "true" -> OrderedEncoding.bool(true);
+            case "false" -> OrderedEncoding.bool(false);
             default -> number(word);
         };
     }
@@ -92,16 +96,16 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
             throw new IllegalArgumentException(
                     "expected a number of at most " + NUMBER_LENGTH_MAX + " characters, found " + word.length());
         }
-        return Ordered.number(new BigDecimal(word));
+        return OrderedEncoding.number(new BigDecimal(word));
     }
 
-    /** The type of the values, as {@link Ordered} names it. */
+    /** The type of the values, as {@link OrderedEncoding} names it. */
     int type() {
         return from[0];
     }
 
     /** Whether a condition is a range of the same field and type. */
-    boolean isAlike(Where.Test test) {
+    boolean isAlike(WhereClause.Expression test) {
         return test instanceof FieldRange other && other.field.equals(field) && other.type() == type();
     }
 
@@ -123,12 +127,13 @@ record FieldRange(Field field, byte[] from, byte @Nullable [] to) implements Whe
 
     /** Whether the range has one value, so that all entries found are equal in this field. */
     boolean isSingle() {
-        byte[] behind = Ordered.behind(from);
+        byte[] behind = OrderedEncoding.prefixSuccessor(from);
         return to != null && behind != null && from.length > 1 && Arrays.equals(behind, to) && isWhole();
     }
 
     /** Whether {@link #from} is a whole value, and not the beginning of texts. */
     private boolean isWhole() {
-        return from[0] != Ordered.TEXT || (from.length > 2 && from[from.length - 2] == 0 && from[from.length - 1] == 1);
+        return from[0] != OrderedEncoding.TEXT
+                || (from.length > 2 && from[from.length - 2] == 0 && from[from.length - 1] == 1);
     }
 }

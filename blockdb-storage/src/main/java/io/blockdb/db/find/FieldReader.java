@@ -54,7 +54,7 @@ final class FieldReader {
     interface Sink {
         /**
          * @param field the number of the field
-         * @param encoded its value, encoded by {@link Ordered}
+         * @param encoded its value, encoded by {@link OrderedEncoding}
          */
         void value(int field, byte[] encoded) throws IOException;
 
@@ -72,7 +72,7 @@ final class FieldReader {
         final List<Target> here = new ArrayList<>(1);
     }
 
-    private record Target(int field, Field.As as) {}
+    private record Target(int field, Field.Conversion as) {}
 
     /**
      * @param work counts the elements of long values; an exception that it throws ends the reading
@@ -169,13 +169,13 @@ final class FieldReader {
         }
     }
 
-    private byte @Nullable [] encode(JsonParser json, JsonToken token, Field.As as) throws IOException {
+    private byte @Nullable [] encode(JsonParser json, JsonToken token, Field.Conversion as) throws IOException {
         try {
             return switch (token) {
-                case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> as == Field.As.TIME ? null : number(json);
+                case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> as == Field.Conversion.TIME ? null : number(json);
                 case VALUE_STRING -> text(json.getText(), as);
                 case VALUE_TRUE, VALUE_FALSE ->
-                    as == Field.As.VALUE ? Ordered.truth(token == JsonToken.VALUE_TRUE) : null;
+                    as == Field.Conversion.VALUE ? OrderedEncoding.bool(token == JsonToken.VALUE_TRUE) : null;
                 default -> null;
             };
         } catch (IllegalArgumentException e) {
@@ -186,7 +186,7 @@ final class FieldReader {
     private static byte[] number(JsonParser json) throws IOException {
         JsonParser.NumberType type = json.getNumberType();
         return type == JsonParser.NumberType.INT || type == JsonParser.NumberType.LONG
-                ? Ordered.number(json.getLongValue())
+                ? OrderedEncoding.number(json.getLongValue())
                 : decimal(json.getText());
     }
 
@@ -201,14 +201,14 @@ final class FieldReader {
         if (!plain) {
             throw new NumberFormatException("too long, or not ASCII");
         }
-        return Ordered.number(new BigDecimal(text));
+        return OrderedEncoding.number(new BigDecimal(text));
     }
 
-    private byte[] text(String text, Field.As as) {
+    private byte[] text(String text, Field.Conversion as) {
         return switch (as) {
-            case VALUE -> Ordered.text(text);
+            case VALUE -> OrderedEncoding.text(text);
             case NUMBER -> decimal(text.strip());
-            case TIME -> Ordered.time(plainTimes ? Times.micros(text) : TimeText.parse(text));
+            case TIME -> OrderedEncoding.time(plainTimes ? FieldTimeParser.micros(text) : TimeText.parse(text));
         };
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * first field is not in the index.
  *
  * <pre>
- *   01 | fields, each as {@link Ordered} encodes it (inverted if it descends), or 05 if it is missing | key
+ *   01 | fields, each as {@link OrderedEncoding} encodes it (inverted if it descends), or 05 if it is missing | key
  *   00 | sequence, 8 bytes                 an entry with too long or too many values, which every search must read
  * </pre>
  *
@@ -48,7 +48,7 @@ public final class IndexKeys {
     private final ByteWriter out = new ByteWriter(64);
 
     /** Null unless the index is unique. */
-    private final @Nullable Claims claims;
+    private final @Nullable UniqueClaims claims;
 
     /** For each field, one of its values, or null. */
     private final byte[] @Nullable [] only;
@@ -64,16 +64,16 @@ public final class IndexKeys {
      */
     public record Pair(byte[] head, byte[] tail, byte[] value) {
         public byte[] key() {
-            return Ordered.joined(head, tail);
+            return OrderedEncoding.joined(head, tail);
         }
     }
 
     /**
-     * @param unique whether the keys include the {@link Claims}
+     * @param unique whether the keys include the {@link UniqueClaims}
      * @param work counts the elements of long values; an exception that it throws ends {@link #of}
      */
     public IndexKeys(List<SortField> fields, boolean unique, IntConsumer work) {
-        this.claims = unique ? new Claims(fields) : null;
+        this.claims = unique ? new UniqueClaims(fields) : null;
         this.fields = fields.toArray(new SortField[0]);
         this.only = new byte[fields.size()][];
         this.reader = new FieldReader(fields.stream().map(SortField::field).toList(), this::take, work, true);
@@ -81,7 +81,7 @@ public final class IndexKeys {
 
     /** Whether an index of these fields reads times. */
     public static boolean hasTimes(List<SortField> fields) {
-        return fields.stream().anyMatch(each -> each.field().as() == Field.As.TIME);
+        return fields.stream().anyMatch(each -> each.field().as() == Field.Conversion.TIME);
     }
 
     private void take(int field, byte[] value) {

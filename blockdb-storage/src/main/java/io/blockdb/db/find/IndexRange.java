@@ -29,7 +29,7 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
         int equal = 0;
         FieldRange next = range(where, index.get(0));
         while (next != null && next.isSingle()) {
-            beginning = Ordered.joined(beginning, index.get(equal).directed(next.from()));
+            beginning = OrderedEncoding.joined(beginning, index.get(equal).directed(next.from()));
             equal++;
             next = equal == index.size() ? null : range(where, index.get(equal));
         }
@@ -42,13 +42,13 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
             return null;
         }
         byte[] from = beginning;
-        byte[] to = Ordered.behind(beginning);
+        byte[] to = OrderedEncoding.prefixSuccessor(beginning);
         if (next != null) {
             boolean down = index.get(equal).descending();
             byte[] begin = down ? behindInverted(next.to()) : next.from();
             byte[] end = down ? behindInverted(next.from()) : next.to();
-            from = begin == null ? beginning : Ordered.joined(beginning, begin);
-            to = end == null ? to : Ordered.joined(beginning, end);
+            from = begin == null ? beginning : OrderedEncoding.joined(beginning, begin);
+            to = end == null ? to : OrderedEncoding.joined(beginning, end);
         }
         if (to == null) {
             throw new IllegalStateException("every key of an index begins with less than ff");
@@ -69,11 +69,11 @@ public record IndexRange(byte[] beginning, byte[] from, byte[] to, boolean sorte
 
     /** The bound of inverted values that corresponds to a bound of values, in the opposite direction. */
     private static byte @Nullable [] behindInverted(byte @Nullable [] bound) {
-        return bound == null ? null : Ordered.behind(Ordered.inverted(bound));
+        return bound == null ? null : OrderedEncoding.prefixSuccessor(OrderedEncoding.inverted(bound));
     }
 
     /** The fields of an index that would answer a search fast; empty if none would. */
-    public static List<SortField> helpful(List<FieldRange> where, List<SortField> order) {
+    public static List<SortField> suggestedFields(List<FieldRange> where, List<SortField> order) {
         List<SortField> fields = new ArrayList<>();
         for (FieldRange range : where) {
             if (range.isSingle()) {

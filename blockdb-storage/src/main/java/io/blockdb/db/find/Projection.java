@@ -37,9 +37,9 @@ public final class Projection {
     }
 
     /** The fields of a value by their names. All are null if the value is not JSON. */
-    public static Map<String, @Nullable Object> of(Outputs outputs, byte @Nullable [] value) {
+    public static Map<String, @Nullable Object> of(QueryOutputs outputs, byte @Nullable [] value) {
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-        for (Outputs.Column column : outputs.columns()) {
+        for (QueryOutputs.Column column : outputs.columns()) {
             fields.put(column.name(), value == null ? null : of(column.field(), value));
         }
         return fields;
@@ -96,7 +96,7 @@ public final class Projection {
     private @Nullable Object plain(JsonToken token) throws IOException {
         if (token.isNumeric()) {
             try {
-                return Totals.bounded(new BigDecimal(in.getText()));
+                return GroupAggregator.bounded(new BigDecimal(in.getText()));
             } catch (NumberFormatException e) {
                 return null; // Its exponent is too large.
             }

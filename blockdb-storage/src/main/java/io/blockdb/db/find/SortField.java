@@ -18,7 +18,7 @@ public record SortField(Field field, boolean descending) {
      */
     public static List<SortField> parse(String text) {
         List<SortField> fields = new ArrayList<>();
-        Words in = new Words(text);
+        QueryTokenizer in = new QueryTokenizer(text);
         do {
             Field field = in.field();
             boolean descending = in.take(":desc");
@@ -39,7 +39,7 @@ public record SortField(Field field, boolean descending) {
 
     /** The encoding of a value whose order is the wanted one. */
     public byte[] directed(byte[] encoded) {
-        return descending ? Ordered.inverted(encoded) : encoded;
+        return descending ? OrderedEncoding.inverted(encoded) : encoded;
     }
 
     /** The field as it is written. */

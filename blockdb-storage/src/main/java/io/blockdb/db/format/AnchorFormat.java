@@ -102,23 +102,23 @@ public final class AnchorFormat {
      * @param origin the origin of the ledger
      * @param newest the newest signed checkpoint, or null
      */
-    public record Anchored(Origin origin, @Nullable Checkpoint newest) {}
+    public record AnchorContent(Origin origin, @Nullable Checkpoint newest) {}
 
     /**
      * Parses an anchor without checking its signature.
      *
      * @throws MalformedException if it is not an anchor
      */
-    public static Anchored parse(byte[] bytes) throws MalformedException {
+    public static AnchorContent parse(byte[] bytes) throws MalformedException {
         String text = new String(bytes, StandardCharsets.UTF_8);
         int firstLine = text.indexOf('\n');
         if (firstLine > 0 && text.startsWith("\n0\n", firstLine)) {
             Origin origin = Origin.parse(text.substring(0, firstLine));
             if (Arrays.equals(bytes, nothingSigned(origin))) {
-                return new Anchored(origin, null);
+                return new AnchorContent(origin, null);
             }
         }
         Checkpoint checkpoint = Checkpoint.parse(bytes);
-        return new Anchored(checkpoint.origin(), checkpoint);
+        return new AnchorContent(checkpoint.origin(), checkpoint);
     }
 }

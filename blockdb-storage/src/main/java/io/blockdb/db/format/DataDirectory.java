@@ -10,8 +10,8 @@ import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
 import io.blockdb.io.WritableFile;
 import io.blockdb.ledger.LedgerCopy;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
-import io.blockdb.manifest.Version;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -101,7 +101,7 @@ public final class DataDirectory implements Closeable {
      */
     public static DataDirectory open(FileSystem fileSystem, Path root, boolean readOnly, boolean create)
             throws IOException {
-        boolean born = isBorn(fileSystem, root);
+        boolean born = isInitialized(fileSystem, root);
         if (!born && (readOnly || !create)) {
             throw new NoDatabaseException("No database at " + root);
         }
@@ -133,7 +133,7 @@ public final class DataDirectory implements Closeable {
      * @throws NotADatabaseException if it contains other files
      */
     public static DataDirectory openBesideWriter(FileSystem fileSystem, Path root) throws IOException {
-        if (!isBorn(fileSystem, root)) {
+        if (!isInitialized(fileSystem, root)) {
             throw new NoDatabaseException("No database at " + root);
         }
         return new DataDirectory(fileSystem, root, true, null);
@@ -171,7 +171,7 @@ public final class DataDirectory implements Closeable {
         }
     }
 
-    private static boolean isBorn(FileSystem fileSystem, Path root) throws IOException {
+    private static boolean isInitialized(FileSystem fileSystem, Path root) throws IOException {
         boolean exists = fileSystem.exists(root);
         if (exists && !fileSystem.isDirectory(root)) {
             throw new NotADatabaseException(root + " is not a directory");
@@ -231,7 +231,7 @@ public final class DataDirectory implements Closeable {
             LOG.debug("the record of the last clean close cannot be read: {}", e.toString());
         }
         try {
-            Version version = Manifest.read(fileSystem, root.resolve(INDEX));
+            IndexVersion version = Manifest.read(fileSystem, root.resolve(INDEX));
             LedgerPoint reached = version == null ? null : version.reached();
             return reached != null && !reached.isGenesis();
         } catch (CorruptionException | UnsupportedFormatException e) {

@@ -49,7 +49,7 @@ public final class KnownBackups {
      * @param timeMicros when it was last updated, in microseconds since the Unix epoch
      * @param height height of its newest block
      */
-    public record Known(Path directory, long timeMicros, long height) {}
+    public record KnownBackup(Path directory, long timeMicros, long height) {}
 
     /**
      * Reads the list.
@@ -57,7 +57,7 @@ public final class KnownBackups {
      * @return the known backups; empty if there is no list
      * @throws CorruptionException if a line is damaged
      */
-    public static List<Known> read(FileSystem fileSystem, Path root) throws IOException {
+    public static List<KnownBackup> read(FileSystem fileSystem, Path root) throws IOException {
         Path path = root.resolve(FILE_NAME);
         if (!fileSystem.exists(path)) {
             return List.of();
@@ -69,7 +69,7 @@ public final class KnownBackups {
             bytes = new byte[(int) Math.min(LENGTH_MAX, file.size())];
             length = file.read(0, bytes, 0, bytes.length);
         }
-        List<Known> known = new ArrayList<>();
+        List<KnownBackup> known = new ArrayList<>();
         int begin = 0;
         for (int at = 0; at < length; at++) {
             if (bytes[at] == '\n') {
@@ -83,13 +83,13 @@ public final class KnownBackups {
         return known;
     }
 
-    private static Known parse(byte[] bytes, int begin, int end) throws CorruptionException {
+    private static KnownBackup parse(byte[] bytes, int begin, int end) throws CorruptionException {
         Matcher line = LINE.matcher(new String(bytes, begin, end - begin, StandardCharsets.UTF_8));
         if (!line.matches() || !line.group(1).equals(crc(line.group(2)))) {
             throw new CorruptionException(FILE_NAME, begin, end - begin, "checksum mismatch in the line of a backup");
         }
         try {
-            return new Known(
+            return new KnownBackup(
                     Path.of(unescaped(line.group(5))), Long.parseLong(line.group(3)), Long.parseLong(line.group(4)));
         } catch (InvalidPathException e) {
             throw new CorruptionException(FILE_NAME, begin, end - begin, "not a path: " + e.getMessage(), e);
@@ -100,12 +100,12 @@ public final class KnownBackups {
      * Adds a backup, replacing an earlier line for the same directory, and syncs the list. Synchronized, so that two
      * backups that complete at the same time are both recorded.
      */
-    public static synchronized void record(FileSystem fileSystem, Path root, Known backup) throws IOException {
-        List<Known> all = new ArrayList<>(read(fileSystem, root));
+    public static synchronized void record(FileSystem fileSystem, Path root, KnownBackup backup) throws IOException {
+        List<KnownBackup> all = new ArrayList<>(read(fileSystem, root));
         all.removeIf(known -> known.directory().equals(backup.directory()));
         all.add(backup);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        for (Known known : all) {
+        for (KnownBackup known : all) {
             String text = known.timeMicros() + " " + known.height() + " "
                     + escaped(known.directory().toString());
             out.writeBytes((crc(text) + " " + text + "\n").getBytes(StandardCharsets.UTF_8));

@@ -44,7 +44,7 @@ public final class DeadRanges {
     private volatile boolean inUse;
 
     @GuardedBy("this")
-    private final List<Watch> watches = new ArrayList<>();
+    private final List<PutTracker> watches = new ArrayList<>();
 
     /**
      * A range of index keys.
@@ -72,13 +72,13 @@ public final class DeadRanges {
     }
 
     /** The puts since a cursor started at a key: only the nearest one on each side. */
-    public static final class Watch {
+    public static final class PutTracker {
         private final byte[] start;
         private byte @Nullable [] putBefore;
         private byte @Nullable [] putAtOrBehind;
         private boolean spoilt;
 
-        private Watch(byte[] start) {
+        private PutTracker(byte[] start) {
             this.start = start;
         }
 
@@ -114,7 +114,7 @@ public final class DeadRanges {
     }
 
     private synchronized void put(byte[] indexKey) {
-        watches.forEach(watch -> watch.put(indexKey));
+        watches.forEach(tracker -> tracker.put(indexKey));
         Range[] now = ranges;
         int at = firstEndingBehind(now, indexKey);
         if (at < now.length && Arrays.compareUnsigned(now[at].from, indexKey) <= 0) {
@@ -126,7 +126,7 @@ public final class DeadRanges {
     /** Forgets all ranges, because entries were added that nobody named. Cursors that watch now remember nothing. */
     synchronized void forget() {
         ranges = new Range[0];
-        watches.forEach(watch -> watch.spoilt = true);
+        watches.forEach(tracker -> tracker.spoilt = true);
         inUse = !watches.isEmpty();
     }
 
@@ -136,28 +136,28 @@ public final class DeadRanges {
     }
 
     /** Starts watching puts. The caller must then seek the start. What it finds from there can be remembered. */
-    public Watch watch(byte[] start) {
-        Watch watch = new Watch(start);
+    public PutTracker watch(byte[] start) {
+        PutTracker tracker = new PutTracker(start);
         synchronized (this) {
-            watches.add(watch);
+            watches.add(tracker);
             inUse = true;
         }
         VarHandle.fullFence();
-        return watch;
+        return tracker;
     }
 
     /** Ends a watch without remembering anything. */
-    public synchronized void end(Watch watch) {
-        watches.remove(watch);
+    public synchronized void end(PutTracker tracker) {
+        watches.remove(tracker);
         inUse = ranges.length > 0 || !watches.isEmpty();
     }
 
     /** Ends a watch and remembers the range found, unless a key was put into it meanwhile. */
-    public synchronized void end(Watch watch, Range found) {
-        if (watch.isUntouched(found) && found.from.length <= KEY_LENGTH_MAX && found.to.length <= KEY_LENGTH_MAX) {
+    public synchronized void end(PutTracker tracker, Range found) {
+        if (tracker.isUntouched(found) && found.from.length <= KEY_LENGTH_MAX && found.to.length <= KEY_LENGTH_MAX) {
             replace(found.from, found.to, found);
         }
-        end(watch);
+        end(tracker);
     }
 
     /**

@@ -43,7 +43,7 @@ public final class ErasureQueue {
     private LongSupplier published = () -> 0;
 
     @GuardedBy("this")
-    private Derived derived = sequences -> {};
+    private DerivedDataEraser derived = sequences -> {};
 
     /** Every entry of {@code _erasures} with a lower sequence was carried out. */
     @GuardedBy("this")
@@ -123,7 +123,7 @@ public final class ErasureQueue {
 
     /** Removes what was derived from values, before the ledger forgets them. */
     @FunctionalInterface
-    public interface Derived {
+    public interface DerivedDataEraser {
         /** @param sequences of the entries whose values are erased */
         void erase(Collection<Long> sequences) throws IOException;
     }
@@ -134,7 +134,7 @@ public final class ErasureQueue {
      * @param visible returns the number of entries that readers see
      * @param others what else has parts of the values
      */
-    public synchronized void begins(LongSupplier visible, Derived others) {
+    public synchronized void begins(LongSupplier visible, DerivedDataEraser others) {
         loaded = true;
         published = visible;
         derived = others;
@@ -142,7 +142,7 @@ public final class ErasureQueue {
 
     /** Removes what was derived from values. */
     void eraseDerived(Collection<Long> sequences) throws IOException {
-        Derived others;
+        DerivedDataEraser others;
         synchronized (this) {
             others = derived;
         }
@@ -177,13 +177,13 @@ public final class ErasureQueue {
     }
 
     /** These erasures were carried out and synced. The manifest records that next. */
-    synchronized void carriedOut(Collection<Long> erasures) {
+    synchronized void markCompleted(Collection<Long> erasures) {
         erasures.forEach(pending::remove);
         notifyAll();
     }
 
     /** The value of an erasure cannot be found. The erasure stays pending until the database is opened again. */
-    synchronized void cannot(long erasure, IOException reason) {
+    synchronized void markUnresolvable(long erasure, IOException reason) {
         stuck.put(erasure, reason);
         notifyAll();
     }

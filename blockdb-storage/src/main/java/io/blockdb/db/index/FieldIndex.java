@@ -9,15 +9,15 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.compaction.Compaction;
+import io.blockdb.compaction.CompactionJob;
 import io.blockdb.compaction.CompactionOptions;
 import io.blockdb.compaction.CompactionPicker;
-import io.blockdb.compaction.CompactionRun;
 import io.blockdb.db.Options;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.memtable.Memtable;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.sstable.SharedSstable;
@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * <p>Its entries are never changed. They stand for entries of the ledger, with the same sequence. Whoever reads them
  * checks whether that entry is still the newest of its key.
  *
- * <p>Threading: one {@link FieldStep} at a time adds entries; everything else from any thread.
+ * <p>Threading: one {@link FieldIndexUpdate} at a time adds entries; everything else from any thread.
  */
 public final class FieldIndex implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FieldIndex.class);
@@ -67,11 +67,11 @@ public final class FieldIndex implements AutoCloseable {
     private final boolean readOnly;
     private final long diskReserve;
     private final long memtableMax;
-    private final FieldMemory memory;
+    private final FieldIndexMemory memory;
     private final Ledger ledger;
-    private final Index index;
+    private final LsmIndex index;
     private final CompactionPicker picker;
-    private final CompactionRun run;
+    private final CompactionJob run;
 
     /** The number of the manifest that was on disk at the open. */
     private final long storedAtOpen;
@@ -83,7 +83,7 @@ public final class FieldIndex implements AutoCloseable {
     private final Object files = new Object();
 
     @GuardedBy("files")
-    private Version version;
+    private IndexVersion version;
 
     @GuardedBy("files")
     private long nextFileNumber;
@@ -115,7 +115,8 @@ public final class FieldIndex implements AutoCloseable {
     private volatile LedgerPoint reached;
     private volatile boolean stopping;
 
-    private FieldIndex(Path root, Options options, Index keys, Ledger ledger, Version version, long storedAtOpen)
+    private FieldIndex(
+            Path root, Options options, LsmIndex keys, Ledger ledger, IndexVersion version, long storedAtOpen)
             throws IOException {
         this.fileSystem = options.environment().fileSystem();
         this.root = root;
@@ -126,7 +127,7 @@ public final class FieldIndex implements AutoCloseable {
         this.memory = keys.fieldMemory();
         this.ledger = ledger;
         this.version = version;
-        this.index = new Index(
+        this.index = new LsmIndex(
                 options,
                 new SstableCache(fileSystem, root, keys.pages().forAnotherDatabase(), options.openSstablesMax()),
                 null,
@@ -136,7 +137,7 @@ public final class FieldIndex implements AutoCloseable {
         CompactionOptions compaction = new CompactionOptions(
                 options.compactionThreshold(), Math.min(options.sstableSize(), memory.bufferBytes()));
         this.picker = new CompactionPicker(compaction);
-        this.run = new CompactionRun(
+        this.run = new CompactionJob(
                 fileSystem, root, compaction, SstableOptions.DEFAULT, this::newFileNumber, () -> stopping);
         LedgerPoint recorded = version.reached();
         this.reached = recorded == null
@@ -155,11 +156,11 @@ public final class FieldIndex implements AutoCloseable {
      * @param hasTimes whether a field is read as a time
      */
     public static FieldIndex open(
-            Path root, Options options, Index keys, Ledger ledger, boolean besideWriter, boolean hasTimes)
+            Path root, Options options, LsmIndex keys, Ledger ledger, boolean besideWriter, boolean hasTimes)
             throws IOException {
         FieldIndexFiles disk = new FieldIndexFiles(options.environment().fileSystem(), root, hasTimes);
-        Version stored = disk.stored();
-        Version found = disk.usable(stored, ledger, besideWriter);
+        IndexVersion stored = disk.stored();
+        IndexVersion found = disk.usable(stored, ledger, besideWriter);
         if (!options.readOnly()) {
             found = disk.begin(found);
         }
@@ -191,7 +192,7 @@ public final class FieldIndex implements AutoCloseable {
         return reached;
     }
 
-    FieldMemory memory() {
+    FieldIndexMemory memory() {
         return memory;
     }
 
@@ -248,7 +249,7 @@ public final class FieldIndex implements AutoCloseable {
 
     void flushFull() throws IOException {
         synchronized (files) {
-            for (IndexState.Frozen next; (next = index.state().oldest()) != null; ) {
+            for (IndexState.FrozenMemtable next; (next = index.state().oldest()) != null; ) {
                 flush(next);
             }
         }
@@ -291,7 +292,7 @@ public final class FieldIndex implements AutoCloseable {
             index.freeze(reached);
             flushFull();
             ledger.sync();
-            Version next = version.afterFlush(ahead, ledger.ledgerId(), end);
+            IndexVersion next = version.afterFlush(ahead, ledger.ledgerId(), end);
             disk.write(next);
             ahead.clear();
             version = next;
@@ -314,8 +315,8 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     /** Remembers the outdated entries that a cursor passes. Call this before {@link #cursor}. */
-    public DeadRun deadRun(long visible, long timeMicros) {
-        return new DeadRun(index, index.state().active(), visible, timeMicros, ENTRIES, true);
+    public DeadKeySkipper deadRun(long visible, long timeMicros) {
+        return new DeadKeySkipper(index, index.state().active(), visible, timeMicros, ENTRIES, true);
     }
 
     /** The newest entry of a key with a sequence of at most {@code maxSequence}, or null. */
@@ -389,7 +390,7 @@ public final class FieldIndex implements AutoCloseable {
             if (readOnly || stopping) {
                 return false;
             }
-            IndexState.Frozen oldest = index.state().oldest();
+            IndexState.FrozenMemtable oldest = index.state().oldest();
             if (oldest != null) {
                 flush(oldest);
                 return true;
@@ -423,7 +424,7 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     @GuardedBy("files")
-    private void flush(IndexState.Frozen frozen) throws IOException {
+    private void flush(IndexState.FrozenMemtable frozen) throws IOException {
         prepare(frozen.memtable().memoryBytes());
         List<SstableInfo> written;
         try (EntryCursor entries = frozen.memtable().cursor(ENTRIES)) {
@@ -457,7 +458,7 @@ public final class FieldIndex implements AutoCloseable {
         try (SstableWriter writer = new SstableWriter(fileSystem, path, number, SstableOptions.DEFAULT)) {
             content.writeTo(writer);
             if (writer.entries() > 0) {
-                return List.of(CompactionRun.info(writer.finish(), level));
+                return List.of(CompactionJob.info(writer.finish(), level));
             }
         }
         if (fileSystem.exists(path)) {
@@ -603,7 +604,7 @@ public final class FieldIndex implements AutoCloseable {
     }
 
     @GuardedBy("files")
-    private void commit(Version next, IndexState.@Nullable Frozen flushed) throws IOException {
+    private void commit(IndexVersion next, IndexState.@Nullable FrozenMemtable flushed) throws IOException {
         disk.write(next);
         version = next;
         index.install(next, flushed);

@@ -8,9 +8,9 @@ import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.WritableFile;
 import io.blockdb.ledger.Ledger;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.memtable.Memtable;
 import io.blockdb.sstable.Sstable;
 import io.blockdb.sstable.SstableFormat;
@@ -69,12 +69,12 @@ final class FieldIndexFiles {
     }
 
     /** The index as its manifest describes it; empty if that is missing or damaged. */
-    Version stored() throws IOException {
+    IndexVersion stored() throws IOException {
         try {
-            Version version = fileSystem.exists(directory) ? Manifest.read(fileSystem, directory) : null;
-            return version == null ? Version.empty() : version;
+            IndexVersion version = fileSystem.exists(directory) ? Manifest.read(fileSystem, directory) : null;
+            return version == null ? IndexVersion.empty() : version;
         } catch (CorruptionException | UnsupportedFormatException e) {
-            return Version.empty();
+            return IndexVersion.empty();
         }
     }
 
@@ -85,11 +85,11 @@ final class FieldIndexFiles {
     }
 
     /** A stored version, or the empty one if its files are missing, outdated or of another history. */
-    Version usable(Version version, Ledger ledger, boolean mayBeAhead) throws IOException {
+    IndexVersion usable(IndexVersion version, Ledger ledger, boolean mayBeAhead) throws IOException {
         for (SstableInfo file : version.files()) {
             Path path = SstableFormat.path(root, file.fileNumber());
             if (!fileSystem.exists(path) || fileSystem.size(path) != file.fileSize()) {
-                return Version.empty();
+                return IndexVersion.empty();
             }
         }
         LedgerPoint then = version.reached();
@@ -97,15 +97,15 @@ final class FieldIndexFiles {
                 || (isAhead(then, ledger)
                         ? mayBeAhead
                         : then.lastHash().equals(ledger.pointAt(then.blocks()).lastHash()));
-        return same && !outdated ? version : Version.empty();
+        return same && !outdated ? version : IndexVersion.empty();
     }
 
     /** Deletes the files that do not belong to a version. If it is empty, writes the first manifest before that. */
-    Version begin(Version found) throws IOException {
-        Version version = found;
+    IndexVersion begin(IndexVersion found) throws IOException {
+        IndexVersion version = found;
         if (found.number() == 0) {
             fileSystem.createDirectories(directory);
-            version = Version.begun();
+            version = IndexVersion.begun();
             Manifest.write(fileSystem, directory, version);
         }
         Set<String> known = new HashSet<>();
@@ -126,7 +126,7 @@ final class FieldIndexFiles {
 
     /** As {@code FieldIndex.readAll}. The caller holds the SSTables of the state. */
     void readAll(IndexState state, SstableSink sink) throws IOException {
-        SstableSink plain = new Plain(sink);
+        SstableSink plain = new PlainEntrySink(sink);
         for (SstableInfo file : state.tables().version().files()) {
             long number = file.fileNumber();
             Path path = SstableFormat.path(root, number);
@@ -146,7 +146,7 @@ final class FieldIndexFiles {
     }
 
     /** Removes what the memtables and SSTables add to keys and values. */
-    private record Plain(SstableSink sink) implements SstableSink {
+    private record PlainEntrySink(SstableSink sink) implements SstableSink {
         @Override
         public void opened(boolean direct) {
             sink.opened(direct);
@@ -167,7 +167,7 @@ final class FieldIndexFiles {
     }
 
     /** Replaces the manifest. The files that it names must be synced. */
-    void write(Version version) throws IOException {
+    void write(IndexVersion version) throws IOException {
         fileSystem.syncDirectory(directory);
         Manifest.write(fileSystem, directory, version);
     }

@@ -6,18 +6,18 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.compaction.Compaction;
+import io.blockdb.compaction.CompactionJob;
 import io.blockdb.compaction.CompactionOptions;
 import io.blockdb.compaction.CompactionPicker;
-import io.blockdb.compaction.CompactionRun;
 import io.blockdb.db.Options;
 import io.blockdb.db.Timings;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerTree;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.sstable.SharedSstable;
 import io.blockdb.sstable.SstableFormat;
 import io.blockdb.sstable.SstableOptions;
@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *   after their last reader.
  * </ol>
  *
- * <p>Work that fails is retried as a whole ({@link Chore}), with new files. Nothing reads a file whose write or sync
+ * <p>Work that fails is retried as a whole ({@link RetriedTask}), with new files. Nothing reads a file whose write or sync
  * failed. If writing a manifest fails, the next manifest replaces it. The files that only the failed manifest names are
  * kept until then. Only two failures end the work and make the database read-only: a failure of the ledger, and a
  * damaged SSTable. After the latter, the next open rebuilds the index from the ledger.
@@ -71,28 +71,28 @@ public final class IndexMaintenance {
     private final FileSystem fileSystem;
     private final Path root;
     private final Path directory;
-    private final Index index;
+    private final LsmIndex index;
     private final Ledger ledger;
     private final long diskReserve;
     private final Timings timings;
-    private final Eraser eraser;
+    private final ErasureExecutor eraser;
     private final CompactionPicker picker;
-    private final CompactionRun run;
+    private final CompactionJob run;
     private final @Nullable ScheduledExecutorService ownThread;
-    private final Worker worker;
+    private final SerialWorker worker;
 
-    private final Chore flushing = new Chore("flushing the index", AWAITED_WAIT_MAX_MILLIS);
-    private final Chore erasing = new Chore("overwriting erased values", AWAITED_WAIT_MAX_MILLIS);
-    private final Chore compacting = new Chore("compacting the index", WAIT_MAX_MILLIS);
-    private final Chore mending = new Chore("building the ledger tree again", AWAITED_WAIT_MAX_MILLIS);
-    private final List<Chore> chores = List.of(flushing, erasing, compacting, mending);
+    private final RetriedTask flushing = new RetriedTask("flushing the index", AWAITED_WAIT_MAX_MILLIS);
+    private final RetriedTask erasing = new RetriedTask("overwriting erased values", AWAITED_WAIT_MAX_MILLIS);
+    private final RetriedTask compacting = new RetriedTask("compacting the index", WAIT_MAX_MILLIS);
+    private final RetriedTask mending = new RetriedTask("building the ledger tree again", AWAITED_WAIT_MAX_MILLIS);
+    private final List<RetriedTask> tasks = List.of(flushing, erasing, compacting, mending);
 
     private volatile boolean stopping;
     private final AtomicLong flushes = new AtomicLong();
     private final AtomicLong compactions = new AtomicLong();
 
     /** Used by the maintenance thread; before {@link #start}, by the opener. */
-    private Version version;
+    private IndexVersion version;
 
     /** Greater than every file number used so far, including those of failed attempts. */
     private long nextFileNumber;
@@ -115,9 +115,9 @@ public final class IndexMaintenance {
             FileSystem fileSystem,
             DataDirectory directory,
             Options options,
-            Index index,
+            LsmIndex index,
             Ledger ledger,
-            Version version) {
+            IndexVersion version) {
         this.fileSystem = fileSystem;
         this.root = directory.root();
         this.directory = directory.index();
@@ -126,11 +126,11 @@ public final class IndexMaintenance {
         this.version = version;
         this.diskReserve = options.diskReserve();
         this.timings = options.timings();
-        this.eraser = new Eraser(ledger, index.erasures());
+        this.eraser = new ErasureExecutor(ledger, index.erasures());
         CompactionOptions compactionOptions =
                 new CompactionOptions(options.compactionThreshold(), options.sstableSize());
         this.picker = new CompactionPicker(compactionOptions);
-        this.run = new CompactionRun(
+        this.run = new CompactionJob(
                 fileSystem,
                 root,
                 compactionOptions,
@@ -140,9 +140,9 @@ public final class IndexMaintenance {
         ScheduledExecutorService threads =
                 shared == null ? Executors.newSingleThreadScheduledExecutor(IndexMaintenance::thread) : shared;
         this.ownThread = shared == null ? threads : null;
-        this.worker = new Worker(threads, this::step, this::retryNanos);
+        this.worker = new SerialWorker(threads, this::step, this::retryNanos);
         index.onWork(worker::wake, this::problem);
-        ledger.tree().onTrouble(worker::wake);
+        ledger.tree().onRepairNeeded(worker::wake);
     }
 
     private static Thread thread(Runnable task) {
@@ -167,7 +167,7 @@ public final class IndexMaintenance {
             ownThread.shutdown();
         }
         if (index.damage() != null) {
-            giveUpIndex();
+            discardIndex();
         }
     }
 
@@ -175,7 +175,7 @@ public final class IndexMaintenance {
      * Writes a manifest without files, so that the next open rebuilds the index. It still records how far the ledger
      * was synced.
      */
-    private void giveUpIndex() throws IOException {
+    private void discardIndex() throws IOException {
         if (!version.files().isEmpty()) {
             version = version.givenUp();
             Manifest.write(fileSystem, directory, version);
@@ -202,26 +202,26 @@ public final class IndexMaintenance {
 
     /** How long to wait before failed work is retried. */
     private long retryNanos() {
-        return chores.stream()
-                .mapToLong(chore -> chore.remainingNanos(isAwaited(chore)))
+        return tasks.stream()
+                .mapToLong(task -> task.remainingNanos(isAwaited(task)))
                 .min()
                 .orElse(Long.MAX_VALUE);
     }
 
-    private boolean isAwaited(Chore chore) {
-        return chore == flushing && index.room().isFlushRequested();
+    private boolean isAwaited(RetriedTask task) {
+        return task == flushing && index.writeStalls().isFlushRequested();
     }
 
     /** Does the most urgent piece of work. Returns false if there is none. */
     private boolean mostUrgent() throws IOException {
         IOException damage = index.damage();
         if (damage != null) {
-            giveUpIndex();
+            discardIndex();
             throw damage;
         }
         return attempt(flushing, this::flushOldest)
                 || attempt(erasing, this::eraseSome)
-                || attempt(mending, this::mendTree)
+                || attempt(mending, this::repairTree)
                 || attempt(compacting, this::compactSome);
     }
 
@@ -231,14 +231,14 @@ public final class IndexMaintenance {
      * @return whether there was something to do
      * @throws IOException if it failed and must not be retried
      */
-    private boolean attempt(Chore chore, Work piece) throws IOException {
-        if (!chore.isDue(isAwaited(chore))) {
+    private boolean attempt(RetriedTask task, Work piece) throws IOException {
+        if (!task.isDue(isAwaited(task))) {
             return false;
         }
-        chore.begins();
+        task.begins();
         try {
             boolean done = piece.run();
-            if (chore.succeeded() && done && chore == compacting) {
+            if (task.succeeded() && done && task == compacting) {
                 index.setCompactionBlocked(false);
             }
             return done;
@@ -247,27 +247,27 @@ public final class IndexMaintenance {
             if (ledger.failure() != null || !shown) {
                 throw e;
             }
-            if (chore.failed(e)) {
-                tell(chore, e);
+            if (task.failed(e)) {
+                reportFailure(task, e);
             }
             return true;
         }
     }
 
-    private void tell(Chore chore, Throwable cause) {
-        if (chore == flushing) {
-            index.room().flushFailed(cause);
-        } else if (chore == erasing) {
+    private void reportFailure(RetriedTask task, Throwable cause) {
+        if (task == flushing) {
+            index.writeStalls().flushFailed(cause);
+        } else if (task == erasing) {
             index.erasures().failed(cause);
-        } else if (chore == compacting) {
+        } else if (task == compacting) {
             index.setCompactionBlocked(true);
         }
     }
 
     /** Describes work that keeps failing, or returns null. Any thread. */
     private @Nullable String problem() {
-        for (Chore chore : chores) {
-            String problem = chore.problem();
+        for (RetriedTask task : tasks) {
+            String problem = task.problem();
             if (problem != null) {
                 return problem;
             }
@@ -276,21 +276,21 @@ public final class IndexMaintenance {
     }
 
     private boolean flushOldest() throws IOException {
-        index.room().flushBegins();
-        IndexState.Frozen oldest = index.state().oldest();
+        index.writeStalls().flushBegins();
+        IndexState.FrozenMemtable oldest = index.state().oldest();
         if (oldest != null) {
             flush(oldest);
         }
         return oldest != null;
     }
 
-    private boolean mendTree() throws IOException {
+    private boolean repairTree() throws IOException {
         LedgerTree tree = ledger.tree();
-        if (!tree.needsMending()) {
+        if (!tree.needsRepair()) {
             return false;
         }
         try {
-            tree.mend(ledger::head, index.commitLock(), this::pauseCompaction);
+            tree.repair(ledger::head, index.commitLock(), this::pauseCompaction);
             LOG.info("the ledger tree was rebuilt");
         } catch (CancellationException e) {
             LOG.debug("rebuilding the ledger tree was cancelled because the database is being closed");
@@ -313,8 +313,8 @@ public final class IndexMaintenance {
         return true;
     }
 
-    private boolean isReadOften(Version of) {
-        LiveTables live = index.state().tables();
+    private boolean isReadOften(IndexVersion of) {
+        LiveSstables live = index.state().tables();
         return live.version() == of && live.isReadOften();
     }
 
@@ -449,7 +449,7 @@ public final class IndexMaintenance {
         if (erasedThrough < 0) {
             return false;
         }
-        Version next = afterErasures(version, erasedThrough);
+        IndexVersion next = afterErasures(version, erasedThrough);
         if (next != version) {
             commit(next, null);
             index.erasures().recorded(next.erasuresDoneThrough());
@@ -459,26 +459,26 @@ public final class IndexMaintenance {
     }
 
     /** The version that records the erasures carried out so far, if every entry below {@code entries} is synced. */
-    private Version afterErasures(Version before, long entries) throws IOException {
+    private IndexVersion afterErasures(IndexVersion before, long entries) throws IOException {
         long through = index.erasures().doneThrough(entries);
         return through > before.erasuresDoneThrough()
                 ? before.afterErasures(ledger.ledgerId(), Ledger.GENESIS, through)
                 : before;
     }
 
-    private void flush(IndexState.Frozen frozen) throws IOException {
+    private void flush(IndexState.FrozenMemtable frozen) throws IOException {
         long begin = timings.now();
         if (version.number() == 0) {
             // Write a manifest first, so that SSTables without a manifest always mean that the manifest was lost.
-            commit(Version.begun(), null);
+            commit(IndexVersion.begun(), null);
         }
         long number = newFileNumber();
         SstableSummary summary = write(frozen, number);
         ledger.sync();
-        Version flushed =
-                version.afterFlush(List.of(CompactionRun.info(summary, 0)), ledger.ledgerId(), frozen.reached());
+        IndexVersion flushed =
+                version.afterFlush(List.of(CompactionJob.info(summary, 0)), ledger.ledgerId(), frozen.reached());
         // The next open then need not search the flushed entries for pending erasures.
-        Version next = afterErasures(flushed, frozen.reached().entries());
+        IndexVersion next = afterErasures(flushed, frozen.reached().entries());
         commit(next, frozen);
         index.erasures().recorded(next.erasuresDoneThrough());
         ledger.recordTree(frozen.reached());
@@ -486,7 +486,7 @@ public final class IndexMaintenance {
         timings.record(Timings.Stage.FLUSH, begin);
     }
 
-    private SstableSummary write(IndexState.Frozen frozen, long number) throws IOException {
+    private SstableSummary write(IndexState.FrozenMemtable frozen, long number) throws IOException {
         try (SstableWriter writer =
                 new SstableWriter(fileSystem, SstableFormat.path(root, number), number, SstableOptions.DEFAULT)) {
             for (TableName table : frozen.memtable().tables()) {
@@ -508,7 +508,7 @@ public final class IndexMaintenance {
         }
     }
 
-    private void commit(Version next, IndexState.@Nullable Frozen flushed) throws IOException {
+    private void commit(IndexVersion next, IndexState.@Nullable FrozenMemtable flushed) throws IOException {
         Set<Long> added = fileNumbers(next);
         added.removeAll(fileNumbers(version));
         doubtful.addAll(added);
@@ -521,7 +521,7 @@ public final class IndexMaintenance {
         doubtful.clear();
     }
 
-    private static Set<Long> fileNumbers(Version version) {
+    private static Set<Long> fileNumbers(IndexVersion version) {
         return version.files().stream().map(SstableInfo::fileNumber).collect(Collectors.toCollection(HashSet::new));
     }
 
@@ -530,7 +530,7 @@ public final class IndexMaintenance {
     }
 
     /** Bytes of a version's SSTables that wait to be compacted. Any thread. */
-    public long compactionDebt(Version of) {
+    public long compactionDebt(IndexVersion of) {
         return Math.max(picker.compactionDebt(of), isReadOften(of) ? of.totalBytes(0) : 0);
     }
 

@@ -12,17 +12,17 @@ import org.jspecify.annotations.Nullable;
  * @param frozen full memtables that wait to be flushed, newest first
  * @param tables the SSTables
  */
-public record IndexState(Memtable active, List<Frozen> frozen, LiveTables tables) {
+public record IndexState(Memtable active, List<FrozenMemtable> frozen, LiveSstables tables) {
     /**
      * A full memtable.
      *
      * @param reached the end of its last entry's block in the ledger
      */
-    public record Frozen(Memtable memtable, LedgerPoint reached) {}
+    public record FrozenMemtable(Memtable memtable, LedgerPoint reached) {}
 
     /** The oldest memtable that waits to be flushed, or null. */
     @Nullable
-    Frozen oldest() {
+    FrozenMemtable oldest() {
         return frozen.isEmpty() ? null : frozen.get(frozen.size() - 1);
     }
 }

@@ -5,7 +5,7 @@ import io.blockdb.base.ByteWriter;
 import io.blockdb.base.CorruptionException;
 import io.blockdb.base.IndexHit;
 import io.blockdb.ledger.Ledger;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.proof.EntryLeaf;
 import java.io.IOException;
 import java.util.Arrays;
@@ -35,10 +35,10 @@ public final class IndexValue {
     private final byte[] array;
     private final int valueOffset;
     private final int valueLength;
-    private final @Nullable ValuePlace place;
+    private final @Nullable ValueLocation place;
 
     private IndexValue(
-            int flags, long expiresAt, byte[] array, int valueOffset, int valueLength, @Nullable ValuePlace place) {
+            int flags, long expiresAt, byte[] array, int valueOffset, int valueLength, @Nullable ValueLocation place) {
         this.flags = flags;
         this.expiresAt = expiresAt;
         this.array = array;
@@ -51,7 +51,7 @@ public final class IndexValue {
      * Encodes the index value of an entry. {@code place} is the place of the value's own frame in the ledger, or null
      * if it has none.
      */
-    public static void encode(ByteWriter out, int kind, long expiresAt, byte[] value, @Nullable ValuePlace place) {
+    public static void encode(ByteWriter out, int kind, long expiresAt, byte[] value, @Nullable ValueLocation place) {
         int flags = (kind == EntryLeaf.KIND_DELETE ? DELETE : 0)
                 | (expiresAt != 0 ? EXPIRES : 0)
                 | (place != null ? PLACED : 0)
@@ -83,9 +83,9 @@ public final class IndexValue {
             throw in.corrupt(0, "index entry has unknown flags %02x".formatted(flags));
         }
         long expiresAt = (flags & EXPIRES) != 0 ? in.i64() : 0;
-        ValuePlace place = null;
+        ValueLocation place = null;
         if ((flags & PLACED) != 0) {
-            place = new ValuePlace(
+            place = new ValueLocation(
                     in.varint(),
                     in.varint(),
                     in.varint(EntryLeaf.KEY_PLUS_VALUE_MAX, "length of the value"),
@@ -124,7 +124,7 @@ public final class IndexValue {
 
     /** The place of the value in the ledger, or null if the value is inline. */
     @Nullable
-    public ValuePlace place() {
+    public ValueLocation place() {
         return place;
     }
 

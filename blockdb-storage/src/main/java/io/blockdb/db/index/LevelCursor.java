@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 public final class LevelCursor implements EntryCursor {
     /** Opens an SSTable. The caller closes it. */
     @FunctionalInterface
-    public interface Opening {
+    public interface SstableOpener {
         SharedSstable open(SstableInfo file) throws IOException;
     }
 
     private final TableName table;
     private final List<SstableInfo> files;
-    private final Opening opening;
+    private final SstableOpener opener;
 
     /** Index of the open file, or -1. */
     private int current = -1;
@@ -33,10 +33,10 @@ public final class LevelCursor implements EntryCursor {
     private @Nullable EntryCursor entries;
 
     /** @param files the files of one level that may contain entries of the table, ordered by key; at least one */
-    public LevelCursor(TableName table, List<SstableInfo> files, Opening opening) {
+    public LevelCursor(TableName table, List<SstableInfo> files, SstableOpener opener) {
         this.table = table;
         this.files = files;
-        this.opening = opening;
+        this.opener = opener;
     }
 
     @Override
@@ -128,7 +128,7 @@ public final class LevelCursor implements EntryCursor {
             return open;
         }
         leave();
-        SharedSstable opened = opening.open(files.get(file));
+        SharedSstable opened = opener.open(files.get(file));
         shared = opened;
         current = file;
         open = opened.table().cursor(table);

@@ -14,26 +14,26 @@ public final class MemtableMemory {
     private final AtomicLong used = new AtomicLong();
     private final AtomicInteger databases = new AtomicInteger();
 
-    private final FieldMemory fields;
+    private final FieldIndexMemory fields;
 
     public MemtableMemory(long bytesMax) {
         this.bytesMax = bytesMax;
-        this.fields = new FieldMemory(bytesMax);
+        this.fields = new FieldIndexMemory(bytesMax);
     }
 
     /** The part that the indexes of fields take. */
-    FieldMemory fields() {
+    FieldIndexMemory fields() {
         return fields;
     }
 
     /** Begins to count the memory of a database. */
-    Use use() {
+    Usage use() {
         databases.incrementAndGet();
-        return new Use();
+        return new Usage();
     }
 
     /** The memory that one database uses. */
-    final class Use {
+    final class Usage {
         private long bytes;
         private boolean ended;
 

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public interface OpenLedger {
     Ledger ledger();
 
-    Index index();
+    LsmIndex index();
 
     /** Number of entries that readers see. */
     long entries();

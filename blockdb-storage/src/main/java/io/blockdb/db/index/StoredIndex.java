@@ -7,9 +7,9 @@ import io.blockdb.base.UnsupportedFormatException;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.manifest.Manifest;
 import io.blockdb.manifest.SstableInfo;
-import io.blockdb.manifest.Version;
 import io.blockdb.sstable.SstableFormat;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param problem why the index must be rebuilt from the ledger, or null
  */
 public record StoredIndex(
-        Version version,
+        IndexVersion version,
         @Nullable LedgerPoint reached,
         @Nullable String problem) {
     /**
@@ -42,25 +42,25 @@ public record StoredIndex(
     }
 
     public static StoredIndex read(FileSystem fileSystem, DataDirectory directory) throws IOException {
-        Version version;
+        IndexVersion version;
         try {
             version = fileSystem.exists(directory.index()) ? Manifest.read(fileSystem, directory.index()) : null;
         } catch (CorruptionException | UnsupportedFormatException e) {
-            return new StoredIndex(Version.empty(), null, String.valueOf(e.getMessage()));
+            return new StoredIndex(IndexVersion.empty(), null, String.valueOf(e.getMessage()));
         }
         if (version == null) {
-            return new StoredIndex(Version.empty(), null, null);
+            return new StoredIndex(IndexVersion.empty(), null, null);
         }
         LedgerId ledgerId = Ledger.idOf(fileSystem, directory.ledger());
         if (ledgerId != null && version.ledgerId() != null && !ledgerId.equals(version.ledgerId())) {
             return new StoredIndex(
-                    Version.empty(), null, "it belongs to ledger " + version.ledgerId() + ", not to " + ledgerId);
+                    IndexVersion.empty(), null, "it belongs to ledger " + version.ledgerId() + ", not to " + ledgerId);
         }
         String problem = problem(fileSystem, directory.root(), version);
-        return new StoredIndex(problem == null ? version : Version.empty(), version.reached(), problem);
+        return new StoredIndex(problem == null ? version : IndexVersion.empty(), version.reached(), problem);
     }
 
-    private static @Nullable String problem(FileSystem fileSystem, Path root, Version version) throws IOException {
+    private static @Nullable String problem(FileSystem fileSystem, Path root, IndexVersion version) throws IOException {
         long held = 0;
         for (SstableInfo file : version.files()) {
             if (size(fileSystem, SstableFormat.path(root, file.fileNumber())) != file.fileSize()) {

@@ -1,6 +1,6 @@
 package io.blockdb.db.proved;
 
-import io.blockdb.db.signing.Receipts;
+import io.blockdb.db.signing.ReceiptFactory;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.Receipt;
@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  * @param checkpoint has the confirmation
  * @param blocks the number of blocks that the confirmation names
  */
-record PageProver(Forest forest, Receipt receipt, Checkpoint checkpoint, long blocks) {
+record PageProver(RunSet forest, Receipt receipt, Checkpoint checkpoint, long blocks) {
     /** A page ends before the entry that would exceed this, but it has at least one. */
     private static final int PAGE_BYTES = 1 << 20;
 
     /** @param limit the most keys of a list, deleted ones included, or the most revisions of a history */
-    StateProof prove(StateQuestion question, int limit, Receipts.Entries ledger) throws IOException {
+    StateProof prove(StateQuestion question, int limit, ReceiptFactory.Entries ledger) throws IOException {
         long at = question.at().orElse(blocks);
         byte[] next = question.kind() == StateQuestion.Kind.KEY ? null : pageEnd(question, limit, at);
         StateSearch search = new StateSearch(question, next, at);
@@ -57,7 +57,7 @@ record PageProver(Forest forest, Receipt receipt, Checkpoint checkpoint, long bl
 
     private List<byte[]> transcribe(StateSearch search) throws IOException {
         List<byte[]> runs = new ArrayList<>();
-        for (Run run : forest.newestFirst()) {
+        for (SortedRun run : forest.newestFirst()) {
             runs.add(search.transcribe(RunReader.ofParts(run).tree()));
         }
         return runs;

@@ -7,9 +7,9 @@ import io.blockdb.base.Hash;
 import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.format.RunDirectories;
+import io.blockdb.io.AtomicFileWriter;
 import io.blockdb.io.FileSystem;
 import io.blockdb.io.ReadableFile;
-import io.blockdb.io.Replacement;
 import io.blockdb.io.WritableFile;
 import io.blockdb.ledger.Ledger;
 import java.io.IOException;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   "BDBR" | u8 version 1 | table | i64 blocks | hash of the last block | i64 changedAt | varint runs
- *   for each run: {@link Run.Head} | name of its file, or empty | its bytes if it has no file
+ *   for each run: {@link SortedRun.Head} | name of its file, or empty | its bytes if it has no file
  *   CRC32C of all before
  * </pre>
  *
@@ -80,21 +80,21 @@ final class RunFiles {
     }
 
     /** Makes a forest the one that the next open finds. Its files must be synced. */
-    void save(Forest forest) throws IOException {
+    void save(RunSet runSet) throws IOException {
         ByteWriter out = new ByteWriter(4096);
         out.i32(MAGIC).u8(VERSION).text(table.toString());
-        out.i64(forest.point().blocks())
-                .bytes(forest.point().lastHash().toBytes())
-                .i64(forest.changedAt());
-        out.varint(forest.runs().size());
-        for (Run run : forest.runs()) {
+        out.i64(runSet.point().blocks())
+                .bytes(runSet.point().lastHash().toBytes())
+                .i64(runSet.changedAt());
+        out.varint(runSet.runs().size());
+        for (SortedRun run : runSet.runs()) {
             run.head().encode(out);
             out.text(run.fileName()).sized(run.memory());
         }
         out.i32(RunWriter.checksum(out.array(), 0, out.size()));
         files.createDirectories(directory);
         files.syncDirectory(directory);
-        Replacement.write(files, directory, NAME, NAME + ".tmp", out.array(), out.size());
+        AtomicFileWriter.write(files, directory, NAME, NAME + ".tmp", out.array(), out.size());
     }
 
     /**
@@ -104,17 +104,17 @@ final class RunFiles {
      * @param owned whether the last user of a run deletes its file
      */
     @Nullable
-    Forest load(Ledger ledger, long blocks, boolean owned) throws IOException {
+    RunSet load(Ledger ledger, long blocks, boolean owned) throws IOException {
         if (!files.exists(directory.resolve(NAME))) {
             return null;
         }
-        List<Run> runs = new ArrayList<>();
+        List<SortedRun> runs = new ArrayList<>();
         try {
             ByteReader in = read();
             long savedBlocks;
             Hash lastHash;
             long changedAt;
-            List<Run.Head> heads = new ArrayList<>();
+            List<SortedRun.Head> heads = new ArrayList<>();
             List<String> names = new ArrayList<>();
             List<byte[]> contents = new ArrayList<>();
             try {
@@ -125,7 +125,7 @@ final class RunFiles {
                 lastHash = Hash.of(in.bytes(Hash.LENGTH));
                 changedAt = in.i64();
                 for (long left = in.varint(); left > 0; left--) {
-                    heads.add(Run.Head.decode(in));
+                    heads.add(SortedRun.Head.decode(in));
                     names.add(in.text());
                     contents.add(in.sized());
                 }
@@ -139,24 +139,24 @@ final class RunFiles {
             for (int i = 0; i < heads.size(); i++) {
                 runs.add(
                         names.get(i).isEmpty()
-                                ? Run.inMemory(heads.get(i), contents.get(i))
+                                ? SortedRun.inMemory(heads.get(i), contents.get(i))
                                 : open(heads.get(i), names.get(i)));
             }
-            Forest forest = new Forest(List.copyOf(runs), point, changedAt);
+            RunSet runSet = new RunSet(List.copyOf(runs), point, changedAt);
             if (owned) {
                 runs.clear();
-                return forest;
+                return runSet;
             }
-            return forest.retain();
+            return runSet.retain();
         } finally {
-            runs.forEach(Run::keep);
-            runs.forEach(Run::release);
+            runs.forEach(SortedRun::keep);
+            runs.forEach(SortedRun::release);
         }
     }
 
-    private Run open(Run.Head head, String name) throws IOException {
+    private SortedRun open(SortedRun.Head head, String name) throws IOException {
         try {
-            return Run.inFile(head, files, directory.resolve(name));
+            return SortedRun.inFile(head, files, directory.resolve(name));
         } catch (NoSuchFileException e) {
             throw new RunDamagedException(name + " is missing", e);
         }
@@ -174,7 +174,7 @@ final class RunFiles {
     }
 
     /** Deletes the files that the saved forest does not name. Without a forest it deletes the directory. */
-    void deleteAllBut(@Nullable Forest saved) throws IOException {
+    void deleteAllBut(@Nullable RunSet saved) throws IOException {
         if (saved == null) {
             RunDirectories.delete(files, directory);
             return;

@@ -24,7 +24,7 @@ final class RunReader {
 
     private static final int LARGE_WINDOW = 64 << 10;
 
-    private final Run run;
+    private final SortedRun run;
     private byte[] window;
     private long windowOffset;
     private int windowLength;
@@ -35,29 +35,29 @@ final class RunReader {
     private List<Leaf> group = List.of();
     private int index;
 
-    private RunReader(Run run, int window) {
+    private RunReader(SortedRun run, int window) {
         this.run = run;
         this.window = new byte[(int) Math.min(window, run.head().bytes())];
     }
 
     /** For a search. */
-    static RunReader ofParts(Run run) {
+    static RunReader ofParts(SortedRun run) {
         return new RunReader(run, SMALL_WINDOW);
     }
 
     /** For reading all records. */
-    static RunReader ofAll(Run run) {
+    static RunReader ofAll(SortedRun run) {
         return new RunReader(run, LARGE_WINDOW);
     }
 
     /** Reads the whole run, and hashes it again. */
-    static void check(Run run, Runnable pulse) throws IOException {
+    static void check(SortedRun run, Runnable pulse) throws IOException {
         RunReader reader = ofAll(run);
         RunWriter again = new RunWriter((offset, bytes, length) -> pulse.run());
         for (Leaf record; (record = reader.next()) != null; ) {
             again.add(record);
         }
-        Run.Head found = again.finish(run.span().first());
+        SortedRun.Head found = again.finish(run.span().first());
         if (!found.equals(run.head()) || run.hasWrongLength()) {
             throw new RunDamagedException(run + " is damaged: expected " + run.head() + ", found " + found, null);
         }
@@ -81,7 +81,7 @@ final class RunReader {
         return new RunDamagedException(run + " is damaged at byte " + offset + ": " + what, cause);
     }
 
-    /** Reads a frame: its records, or a fork with two {@link Stored} sides. */
+    /** Reads a frame: its records, or a fork with two {@link StoredNode} sides. */
     private Frame frame(long offset) throws IOException {
         int at = load(offset, Short.BYTES);
         int length = (window[at] & 0xff) << 8 | (window[at + 1] & 0xff);
@@ -94,10 +94,10 @@ final class RunReader {
         ByteReader in = new ByteReader("run", offset, window, at + Short.BYTES, length);
         try {
             if (in.u8() == RunWriter.GROUP) {
-                return new Frame(Group.decode(in), null);
+                return new Frame(RecordGroup.decode(in), null);
             }
-            Stored left = new Stored(in.bytes(Hash.LENGTH), in.varint());
-            Stored right = new Stored(in.bytes(Hash.LENGTH), in.varint());
+            StoredNode left = new StoredNode(in.bytes(Hash.LENGTH), in.varint());
+            StoredNode right = new StoredNode(in.bytes(Hash.LENGTH), in.varint());
             return new Frame(List.of(), new Fork(left, right, in.bytes(in.remaining())));
         } catch (CorruptionException e) {
             throw damaged(offset, e.reason(), e);
@@ -107,11 +107,11 @@ final class RunReader {
     private record Frame(List<Leaf> records, @Nullable Fork fork) {}
 
     /** A subtree whose top is a frame. */
-    private final class Stored implements Tree {
+    private final class StoredNode implements Tree {
         private final byte[] hash;
         private final long offset;
 
-        Stored(byte[] hash, long offset) {
+        StoredNode(byte[] hash, long offset) {
             this.hash = hash;
             this.offset = offset;
         }
@@ -126,13 +126,13 @@ final class RunReader {
             Frame frame = frame(offset);
             return frame.fork != null
                     ? frame.fork
-                    : new Group(frame.records).tree().open();
+                    : new RecordGroup(frame.records).tree().open();
         }
     }
 
     /** The whole run. Do not use it together with {@link #next} and {@link #ceiling}. */
     Tree tree() {
-        return new Stored(run.head().hash().toBytes(), run.head().top());
+        return new StoredNode(run.head().hash().toBytes(), run.head().top());
     }
 
     /** The next record, or null after the last. */
@@ -158,7 +158,7 @@ final class RunReader {
             Frame frame = frame(run.head().top());
             while (frame.fork != null) {
                 boolean left = Arrays.compareUnsigned(target, frame.fork.separator()) < 0;
-                frame = frame(((Stored) (left ? frame.fork.left() : frame.fork.right())).offset);
+                frame = frame(((StoredNode) (left ? frame.fork.left() : frame.fork.right())).offset);
             }
             group = frame.records;
             index = 0;

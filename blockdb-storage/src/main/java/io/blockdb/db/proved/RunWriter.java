@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
  *
  * <pre>
  *   frame   u16 length of kind and content | u8 kind | content | CRC32C of all these
- *   kind 0  a {@link Group}
+ *   kind 0  a {@link RecordGroup}
  *   kind 1  a fork: for left and right the hash and the offset of the frame (varint), then the separator
  * </pre>
  *
@@ -36,7 +36,7 @@ final class RunWriter {
 
     private final Sink sink;
     private final ByteWriter buffer = new ByteWriter(1024);
-    private final List<Leaf> group = new ArrayList<>(Group.SIZE);
+    private final List<Leaf> group = new ArrayList<>(RecordGroup.SIZE);
 
     /** One subtree for each bit of the number of groups, the smallest first. */
     private final Deque<Subtree> subtrees = new ArrayDeque<>();
@@ -68,13 +68,13 @@ final class RunWriter {
         last = record.position();
         records++;
         group.add(record);
-        if (group.size() == Group.SIZE) {
+        if (group.size() == RecordGroup.SIZE) {
             endGroup();
         }
     }
 
     private void endGroup() throws IOException {
-        Group full = new Group(group);
+        RecordGroup full = new RecordGroup(group);
         int start = begin(GROUP);
         full.encode(buffer);
         byte[] separator = StateTree.separator(beforeGroup, group.get(0).position());
@@ -135,7 +135,7 @@ final class RunWriter {
      *
      * @param first the number of the run's first entry in its table
      */
-    Run.Head finish(long first) throws IOException {
+    SortedRun.Head finish(long first) throws IOException {
         if (!group.isEmpty()) {
             endGroup();
         }
@@ -144,6 +144,7 @@ final class RunWriter {
         }
         flush();
         Subtree top = subtrees.pop();
-        return new Run.Head(new StateTree.Span(first, first + records), Hash.of(top.hash), sum, top.offset, flushed);
+        return new SortedRun.Head(
+                new StateTree.Span(first, first + records), Hash.of(top.hash), sum, top.offset, flushed);
     }
 }

@@ -122,20 +122,20 @@ public final class StateAudit {
     private final class Table {
         private final TableName name;
         private final RunFiles own;
-        private final TableEntries entries;
-        private Forest forest = Forest.empty(Ledger.GENESIS);
+        private final TableEntryReader entries;
+        private RunSet runSet = RunSet.empty(Ledger.GENESIS);
         private StateTable.Entry last = new StateTable.Entry(false, null);
         private boolean hasFalseRoot;
 
         /** The runs in the data directory, until they are compared. */
-        private @Nullable Forest stored;
+        private @Nullable RunSet stored;
 
         Table(TableName name) {
             this.name = name;
             this.own = RunFiles.temporary(files, temporary, name);
-            Merges merges = new Merges(
-                    own, () -> Provers.memoryBytes(options, tables.size()), () -> files.usableSpace(temporary));
-            this.entries = new TableEntries(state.ledger(), name, merges);
+            RunMerger merger = new RunMerger(
+                    own, () -> TableProvers.memoryBytes(options, tables.size()), () -> files.usableSpace(temporary));
+            this.entries = new TableEntryReader(state.ledger(), name, merger);
         }
 
         void loadStored() throws IOException {
@@ -163,13 +163,13 @@ public final class StateAudit {
         }
 
         private void reach(long end) throws IOException {
-            if (!forest.isWithin(end)) {
-                forest.release();
-                forest = Forest.empty(Ledger.GENESIS);
+            if (!runSet.isWithin(end)) {
+                runSet.release();
+                runSet = RunSet.empty(Ledger.GENESIS);
             }
-            while (forest.point().blocks() < end) {
-                Forest before = forest;
-                forest = entries.step(before, end, List.of());
+            while (runSet.point().blocks() < end) {
+                RunSet before = runSet;
+                runSet = entries.step(before, end, List.of());
                 before.release();
             }
         }
@@ -178,27 +178,27 @@ public final class StateAudit {
         String compare(StateRoot root) throws IOException {
             checkStored(root.blocks());
             reach(root.blocks());
-            if (forest.entries() != root.entries()) {
-                return "the number of entries differs: expected " + forest.entries() + ", found " + root.entries();
+            if (runSet.entries() != root.entries()) {
+                return "the number of entries differs: expected " + runSet.entries() + ", found " + root.entries();
             }
-            return forest.root().equals(root.hash())
+            return runSet.root().equals(root.hash())
                     ? null
-                    : "the hash differs: expected " + forest.root() + ", found " + root.hash();
+                    : "the hash differs: expected " + runSet.root() + ", found " + root.hash();
         }
 
         /** Compares the stored runs if they have at most this many blocks. */
         void checkStored(long end) throws IOException {
-            Forest found = stored;
+            RunSet found = stored;
             if (found == null || found.point().blocks() > end) {
                 return;
             }
             reach(found.point().blocks());
             try {
-                if (!heads(found).equals(heads(forest)) || found.changedAt() != forest.changedAt()) {
-                    storedDamage("their root differs: expected " + forest.root() + ", found " + found.root());
+                if (!heads(found).equals(heads(runSet)) || found.changedAt() != runSet.changedAt()) {
+                    storedDamage("their root differs: expected " + runSet.root() + ", found " + found.root());
                     return;
                 }
-                for (Run run : found.runs()) {
+                for (SortedRun run : found.runs()) {
                     RunReader.check(run, () -> {});
                 }
             } catch (RunDamagedException e) {
@@ -209,14 +209,14 @@ public final class StateAudit {
             }
         }
 
-        private static List<Run.Head> heads(Forest of) {
-            return of.runs().stream().map(Run::head).toList();
+        private static List<SortedRun.Head> heads(RunSet of) {
+            return of.runs().stream().map(SortedRun::head).toList();
         }
 
         void close() throws IOException {
             entries.merges().stop();
             entries.merges().discardEarly();
-            forest.release();
+            runSet.release();
             if (stored != null) {
                 stored.release();
             }

@@ -10,10 +10,10 @@ import io.blockdb.db.Revision;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.ShardsTable;
 import io.blockdb.db.rules.StateTable;
-import io.blockdb.db.signing.Signing;
-import io.blockdb.db.signing.SystemWrites;
+import io.blockdb.db.signing.SigningService;
+import io.blockdb.db.signing.SystemTableWriter;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.View;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.StateConfirmation;
@@ -53,16 +53,16 @@ final class TableProver {
 
     private final LedgerState state;
     private final TableName table;
-    private final Signing signing;
-    private final SystemWrites writes;
+    private final SigningService signing;
+    private final SystemTableWriter writes;
     private final Environment.Clock clock;
     private final long intervalNanos;
-    private final Merges merges;
+    private final RunMerger merger;
     private final ReentrantLock lock = new ReentrantLock(true);
 
     // Guarded by the lock.
     private final TableRuns runs;
-    private final CheckedRoots roots;
+    private final StateRootChecker roots;
     private long rootSeenAt;
     private boolean rootSeen;
     private boolean followed;
@@ -81,9 +81,9 @@ final class TableProver {
     TableProver(
             LedgerState state,
             RunFiles files,
-            TableEntries entries,
-            Signing signing,
-            SystemWrites writes,
+            TableEntryReader entries,
+            SigningService signing,
+            SystemTableWriter writes,
             Options options) {
         this.state = state;
         this.table = entries.table();
@@ -91,9 +91,9 @@ final class TableProver {
         this.writes = writes;
         this.clock = options.environment().clock();
         this.intervalNanos = TimeUnit.MILLISECONDS.toNanos(options.checkpointIntervalMillis());
-        this.merges = entries.merges();
+        this.merger = entries.merges();
         this.runs = new TableRuns(state, files, entries);
-        this.roots = new CheckedRoots(state, table, runs);
+        this.roots = new StateRootChecker(state, table, runs);
         this.rootSeenAt = clock.nanos();
     }
 
@@ -108,7 +108,7 @@ final class TableProver {
     /** Does work under the lock, which the caller has taken. Damaged runs are built again later. */
     private <T extends @Nullable Object> T unlockAfter(Work<T> work) throws IOException {
         try {
-            merges.checkRunning();
+            merger.checkRunning();
             return work.run();
         } catch (RunDamagedException e) {
             reset(e);
@@ -159,8 +159,8 @@ final class TableProver {
     // ---- Roots
 
     private Revision entry() throws IOException {
-        Revision entry = CheckedRoots.entryOf(state, table);
-        if (entry == null || !CheckedRoots.parse(entry).proved()) {
+        Revision entry = StateRootChecker.entryOf(state, table);
+        if (entry == null || !StateRootChecker.parse(entry).proved()) {
             throw notProved(table);
         }
         return entry;
@@ -189,19 +189,19 @@ final class TableProver {
 
     /** Writes the present root, unless another member writes one first. */
     private void writeRoot(Revision entry) throws IOException {
-        Forest forest = runs.reach(state.published().blocks());
-        StateRoot previous = CheckedRoots.parse(entry).root();
-        if (previous != null && previous.entries() >= forest.entries()) {
+        RunSet runSet = runs.reach(state.published().blocks());
+        StateRoot previous = StateRootChecker.parse(entry).root();
+        if (previous != null && previous.entries() >= runSet.entries()) {
             String problem = roots.problem();
             if (problem != null) {
                 throw new CannotSignException(problem);
             }
             return;
         }
-        byte[] layout = new View(state, state.entries(), 0, null).get(SystemTables.SHARDS, ShardsTable.key());
+        byte[] layout = new ReadView(state, state.entries(), 0, null).get(SystemTables.SHARDS, ShardsTable.key());
         StateTable.Place place = StateTable.Place.of(layout, state.ledgerId());
         StateRoot root =
-                new StateRoot(forest.point().blocks(), forest.entries(), place.shard(), place.shards(), forest.root());
+                new StateRoot(runSet.point().blocks(), runSet.entries(), place.shard(), place.shards(), runSet.root());
         try {
             writes.commit(List.of(new Operation.AddRoot(table, root)));
         } catch (RefusedException e) {
@@ -212,9 +212,9 @@ final class TableProver {
 
     /** Reads a part of the ledger if the runs are far behind and no root is checked yet. Returns whether it did. */
     private boolean catchUp() throws IOException {
-        StateRoot root = CheckedRoots.parse(entry()).root();
+        StateRoot root = StateRootChecker.parse(entry()).root();
         long blocks = root == null ? state.published().blocks() : root.blocks();
-        Forest tip = runs.tip();
+        RunSet tip = runs.tip();
         boolean behind = roots.newestSequence() < 0
                 && tip.point().blocks() < blocks
                 && state.entries() - tip.point().entries() > ROOT_ENTRIES;
@@ -229,14 +229,14 @@ final class TableProver {
      *
      * @param leads whether this database writes the roots that nobody asks for
      */
-    boolean upkeep(boolean leads) throws IOException {
+    boolean maintain(boolean leads) throws IOException {
         return locked(() -> {
             if (catchUp()) {
                 return true;
             }
             Revision entry = follow();
             boolean current = isCurrent(state.published().blocks());
-            boolean due = CheckedRoots.parse(entry).root() == null
+            boolean due = StateRootChecker.parse(entry).root() == null
                     || state.entries() - entry.sequence() >= ROOT_ENTRIES
                     || (intervalNanos > 0 && clock.nanos() - rootSeenAt >= intervalNanos);
             if (!current && (wanted || (leads && due)) && nanosUntilNextRoot() <= 0) {
@@ -301,7 +301,7 @@ final class TableProver {
         if (served == null || served.blocks() < needed) {
             return null;
         }
-        Forest unused = served.forest().retain();
+        RunSet unused = served.forest().retain();
         return served;
     }
 
@@ -353,7 +353,7 @@ final class TableProver {
             Checkpoint signed = signing.confirm(confirmation, blocks);
             known = new PageProver(
                     roots.newestRuns(), signing.receipt(sequence, signed), signed, confirmation.blocks());
-            Forest unused = known.forest().retain().retain(); // for the caller and for later ones
+            RunSet unused = known.forest().retain().retain(); // for the caller and for later ones
             serve(known);
         }
         return new Attempt(known, -1, 0);
@@ -378,7 +378,7 @@ final class TableProver {
         }
     }
 
-    /** As {@link CheckedRoots#problem}. */
+    /** As {@link StateRootChecker#problem}. */
     @Nullable
     String problem() {
         return roots.problem();
@@ -386,7 +386,7 @@ final class TableProver {
 
     /** Makes the work that is under way end soon. */
     void stop() {
-        merges.stop();
+        merger.stop();
     }
 
     /** As {@link TableRuns#close}. */

@@ -24,13 +24,13 @@ final class TableRuns {
     private final LedgerState state;
     private final TableName table;
     private final RunFiles files;
-    private final TableEntries entries;
+    private final TableEntryReader entries;
 
-    private @Nullable Forest tip;
-    private @Nullable Forest saved;
+    private @Nullable RunSet tip;
+    private @Nullable RunSet saved;
     private volatile long reached;
 
-    TableRuns(LedgerState state, RunFiles files, TableEntries entries) {
+    TableRuns(LedgerState state, RunFiles files, TableEntryReader entries) {
         this.state = state;
         this.table = entries.table();
         this.files = files;
@@ -43,11 +43,11 @@ final class TableRuns {
     }
 
     /** The newest runs. They stay with this object. */
-    Forest tip() throws IOException {
+    RunSet tip() throws IOException {
         return tip != null ? tip : open();
     }
 
-    private Forest open() throws IOException {
+    private RunSet open() throws IOException {
         long blocks = state.published().blocks();
         if (saved == null) {
             try {
@@ -60,13 +60,13 @@ final class TableRuns {
         if (saved != null) {
             return moveTo(saved.retain());
         }
-        return moveTo(Forest.empty(
+        return moveTo(RunSet.empty(
                 state.index().hasEntries(table)
                         ? Ledger.GENESIS
                         : state.ledger().pointAt(blocks)));
     }
 
-    private Forest moveTo(Forest next) {
+    private RunSet moveTo(RunSet next) {
         if (tip != null) {
             tip.release();
         }
@@ -82,7 +82,7 @@ final class TableRuns {
     }
 
     /** The newest runs, with at least this many blocks. They stay with this object. */
-    Forest reach(long blocks) throws IOException {
+    RunSet reach(long blocks) throws IOException {
         while (tip().point().blocks() < blocks) {
             step(blocks);
         }
@@ -94,23 +94,23 @@ final class TableRuns {
      * newest runs and the older ones have later entries.
      */
     @Nullable
-    Forest after(long blocks, @Nullable Forest older) throws IOException {
+    RunSet after(long blocks, @Nullable RunSet older) throws IOException {
         if (tip().isWithin(blocks)) {
             return reach(blocks).retain();
         }
         if (older == null || !older.isWithin(blocks)) {
             return null;
         }
-        Forest forest = older.retain();
-        while (forest.point().blocks() < blocks) {
-            Forest before = forest;
+        RunSet runSet = older.retain();
+        while (runSet.point().blocks() < blocks) {
+            RunSet before = runSet;
             try {
-                forest = entries.step(before, blocks, tip().runs());
+                runSet = entries.step(before, blocks, tip().runs());
             } finally {
                 before.release();
             }
         }
-        return forest;
+        return runSet;
     }
 
     /**
@@ -119,7 +119,7 @@ final class TableRuns {
      * @param count the number of the table's entries before {@code from}
      */
     LedgerPoint unchangedUntil(long count, LedgerPoint from, long blocks) throws IOException {
-        Forest newest = tip();
+        RunSet newest = tip();
         boolean same = newest.entries() == count;
         LedgerPoint start = same && newest.point().blocks() > from.blocks() ? newest.point() : from;
         LedgerPoint end = start.blocks() < blocks ? entries.unchangedUntil(start, blocks) : start;
@@ -131,7 +131,7 @@ final class TableRuns {
     }
 
     private void saveIfDue() throws IOException {
-        Forest newest = tip();
+        RunSet newest = tip();
         boolean holdsOldFiles = saved != null
                 && saved.runs().stream()
                         .anyMatch(run ->
@@ -141,17 +141,17 @@ final class TableRuns {
         }
     }
 
-    private void save(Forest forest) throws IOException {
-        files.save(forest);
+    private void save(RunSet runSet) throws IOException {
+        files.save(runSet);
         if (saved != null) {
             saved.release();
         }
-        saved = forest.retain();
+        saved = runSet.retain();
     }
 
     /** Begins again with the first block, because the runs are damaged. */
     void reset() throws IOException {
-        moveTo(Forest.empty(Ledger.GENESIS));
+        moveTo(RunSet.empty(Ledger.GENESIS));
         if (saved != null) {
             saved.release();
             saved = null;
@@ -173,7 +173,7 @@ final class TableRuns {
         } finally {
             if (saved != null) {
                 if (keep) {
-                    saved.runs().forEach(Run::keep);
+                    saved.runs().forEach(SortedRun::keep);
                 }
                 saved.release();
             }

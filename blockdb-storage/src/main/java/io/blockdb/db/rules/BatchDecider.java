@@ -48,7 +48,7 @@ public final class BatchDecider implements Decider {
     /** From this many operations on, looking for their keys together is faster. */
     private static final int LARGE_BATCH = 8;
 
-    private final Standing standing;
+    private final DecisionView view;
     private final SystemRules systemRules;
     private final ConditionRules conditions;
     private final PartRules parts;
@@ -66,18 +66,18 @@ public final class BatchDecider implements Decider {
      *     previous block has a later time
      */
     public BatchDecider(
-            Standing standing,
-            Catalog catalog,
+            DecisionView view,
+            TableCatalog catalog,
             UniqueIndexes indexes,
             List<OpenPart> open,
             int level,
             @Nullable LedgerId ledgerId,
             long timestamp,
             long now) {
-        this.standing = standing;
-        this.systemRules = new SystemRules(standing, catalog, level, ledgerId, timestamp, now);
-        this.conditions = new ConditionRules(standing, now);
-        this.parts = new PartRules(standing, systemRules, open);
+        this.view = view;
+        this.systemRules = new SystemRules(view, catalog, level, ledgerId, timestamp, now);
+        this.conditions = new ConditionRules(view, now);
+        this.parts = new PartRules(view, systemRules, open);
         this.timestamp = timestamp;
         this.now = now;
         this.indexes = indexes;
@@ -134,13 +134,13 @@ public final class BatchDecider implements Decider {
         if (requestId == null) {
             return null;
         }
-        Standing.Current request =
-                standing.current(SystemTables.REQUESTS, SystemTables.requestKey(batch.author(), requestId));
+        DecisionView.CurrentEntry request =
+                view.current(SystemTables.REQUESTS, SystemTables.requestKey(batch.author(), requestId));
         if (request == null || request.hides(now)) {
             return null;
         }
-        Standing.StoredBatch stored = standing.batchOf(request.sequence());
-        List<Standing.Entry> entries =
+        DecisionView.StoredBatch stored = view.batchOf(request.sequence());
+        List<DecisionView.Entry> entries =
                 stored.entries().subList(0, stored.entries().size() - 1);
         if (!isSame(batch, entries)) {
             throw new RefusedException(
@@ -152,28 +152,28 @@ public final class BatchDecider implements Decider {
         return new Decision.Existing(stored.firstSequence(), entries.size());
     }
 
-    private boolean isSame(Batch batch, List<Standing.Entry> stored) throws IOException {
+    private boolean isSame(Batch batch, List<DecisionView.Entry> stored) throws IOException {
         List<Operation> operations = batch.operations();
         if (operations.size() != stored.size()) {
             return false;
         }
         for (int i = 0; i < operations.size(); i++) {
-            if (!asks(operations.get(i), stored.get(i))) {
+            if (!matchesEntry(operations.get(i), stored.get(i))) {
                 return false;
             }
         }
         return true;
     }
 
-    private boolean asks(Operation operation, Standing.Entry entry) throws IOException {
+    private boolean matchesEntry(Operation operation, DecisionView.Entry entry) throws IOException {
         if (operation instanceof Operation.Put put) {
-            return entry.says(EntryLeaf.KIND_PUT, put.table(), put.key(), put.value());
+            return entry.matches(EntryLeaf.KIND_PUT, put.table(), put.key(), put.value());
         }
         if (operation instanceof Operation.Delete delete) {
-            return entry.says(EntryLeaf.KIND_DELETE, delete.table(), delete.key(), new byte[0]);
+            return entry.matches(EntryLeaf.KIND_DELETE, delete.table(), delete.key(), new byte[0]);
         }
         Planned planned = systemRules.entryOf(operation);
-        return planned != null && entry.says(planned.kind(), planned.table(), planned.key(), planned.value());
+        return planned != null && entry.matches(planned.kind(), planned.table(), planned.key(), planned.value());
     }
 
     private Decision decideOperations(Batch batch, Operation.@Nullable Step step) throws IOException {
@@ -199,7 +199,7 @@ public final class BatchDecider implements Decider {
             throw new DuplicateKeyException(duplicates, duplicateMessage(operations, duplicates));
         }
         if (added.isEmpty() && step == null) {
-            return standsThere(standingOperations, sequences);
+            return alreadyStored(standingOperations, sequences);
         }
         if (!standingOperations.isEmpty()) {
             throw partlyStored(standingOperations);
@@ -212,9 +212,9 @@ public final class BatchDecider implements Decider {
         }
         int entries = added.size();
         addRequest(batch, added);
-        standing.checkRoom(added.size());
+        view.checkRoom(added.size());
         checkUnique(added);
-        return new Decision.Added(standing.accept(batch.authorUtf8(), added), entries);
+        return new Decision.Added(view.accept(batch.authorUtf8(), added), entries);
     }
 
     /** Looks for the keys of a large batch together, if it begins with a put to a write-once table. */
@@ -222,14 +222,14 @@ public final class BatchDecider implements Decider {
         return operations.size() >= LARGE_BATCH
                         && operations.get(0) instanceof Operation.Put put
                         && systemRules.table(put.table()).policy() == TablePolicy.WRITE_ONCE
-                ? standing.notIndexed(put.table(), operations)
+                ? view.notIndexed(put.table(), operations)
                 : new BitSet(0);
     }
 
     private void checkUnique(List<Planned> added) throws IOException {
         if (systemRules.batchLevel() >= IndexesTable.UNIQUE_LEVEL) {
             if (unique == null) {
-                unique = new UniqueRule(standing, indexes, now);
+                unique = new UniqueRule(view, indexes, now);
             }
             unique.accept(added);
         }
@@ -254,9 +254,9 @@ public final class BatchDecider implements Decider {
         if (operations.size() == 1) {
             return;
         }
-        Map<Standing.KeyOf, Integer> keys = new HashMap<>(2 * operations.size());
+        Map<DecisionView.TableKey, Integer> keys = new HashMap<>(2 * operations.size());
         for (int i = 0; i < operations.size(); i++) {
-            Standing.KeyOf key = keyOf(operations.get(i));
+            DecisionView.TableKey key = keyOf(operations.get(i));
             Integer earlier = keys.put(key, i);
             if (earlier != null) {
                 throw new RefusedException(
@@ -268,12 +268,12 @@ public final class BatchDecider implements Decider {
         }
     }
 
-    static Standing.KeyOf keyOf(Operation operation) {
+    static DecisionView.TableKey keyOf(Operation operation) {
         if (operation instanceof Operation.Put put) {
-            return new Standing.KeyOf(put.table(), put.key());
+            return new DecisionView.TableKey(put.table(), put.key());
         }
         return operation instanceof Operation.Delete delete
-                ? new Standing.KeyOf(delete.table(), delete.key())
+                ? new DecisionView.TableKey(delete.table(), delete.key())
                 : SystemRules.keyOf(operation);
     }
 
@@ -322,12 +322,12 @@ public final class BatchDecider implements Decider {
                     "table '" + put.table()
                             + "' is write-once: its entries cannot expire (only those of a versioned table)");
         }
-        Standing.Current current =
-                notIndexed ? standing.currentPlanned(put.table(), put.key()) : standing.current(put.table(), put.key());
+        DecisionView.CurrentEntry current =
+                notIndexed ? view.currentPlanned(put.table(), put.key()) : view.current(put.table(), put.key());
         if (current == null) {
             return new Finding.Adds(Planned.of(put, salt, batch.prepared(number)));
         }
-        long erasedBy = standing.erasedBy(current);
+        long erasedBy = view.erasedBy(current);
         if (erasedBy >= 0) {
             throw new RefusedException(
                     Reason.ERASED,
@@ -335,7 +335,7 @@ public final class BatchDecider implements Decider {
                     "the value of this key was erased (see _erasures, sequence " + erasedBy
                             + "); the key accepts no other");
         }
-        return standing.valueEquals(current, put.value()) ? new Finding.Stands(current.sequence()) : null;
+        return view.valueEquals(current, put.value()) ? new Finding.Stands(current.sequence()) : null;
     }
 
     private Finding findDelete(Batch batch, int number, Operation.Delete delete) throws IOException {
@@ -346,7 +346,7 @@ public final class BatchDecider implements Decider {
                     "table '" + delete.table()
                             + "' is write-once: nothing can be deleted from it (only from a versioned table)");
         }
-        Standing.Current current = standing.current(delete.table(), delete.key());
+        DecisionView.CurrentEntry current = view.current(delete.table(), delete.key());
         if (current == null || current.hides(now)) {
             throw new RefusedException(
                     Reason.KEY_ABSENT,
@@ -366,9 +366,9 @@ public final class BatchDecider implements Decider {
         return systemRules.table(table);
     }
 
-    private Decision standsThere(List<Integer> numbers, List<Long> sequences) throws IOException {
+    private Decision alreadyStored(List<Integer> numbers, List<Long> sequences) throws IOException {
         long first = sequences.get(0);
-        if (sequences.size() > 1 && !isWholeBatch(standing.batchOf(first), sequences)) {
+        if (sequences.size() > 1 && !isWholeBatch(view.batchOf(first), sequences)) {
             throw partlyStored(numbers);
         }
         return new Decision.Existing(first, sequences.size());
@@ -378,7 +378,7 @@ public final class BatchDecider implements Decider {
      * Whether these sequences, in this order, are all client entries of a stored batch, or all its entries except the
      * one of its request id.
      */
-    private static boolean isWholeBatch(Standing.StoredBatch stored, List<Long> sequences) {
+    private static boolean isWholeBatch(DecisionView.StoredBatch stored, List<Long> sequences) {
         List<Long> clientEntries = new ArrayList<>();
         List<Long> entries = new ArrayList<>();
         for (int i = 0; i < stored.entries().size(); i++) {

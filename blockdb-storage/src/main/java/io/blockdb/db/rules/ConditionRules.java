@@ -19,12 +19,12 @@ import java.util.List;
  * <p>Threading: the committer only.
  */
 final class ConditionRules {
-    private final Standing standing;
+    private final DecisionView view;
     private final long now;
 
     /** @param now the time of the proposal, which decides what has expired */
-    ConditionRules(Standing standing, long now) {
-        this.standing = standing;
+    ConditionRules(DecisionView view, long now) {
+        this.view = view;
         this.now = now;
     }
 
@@ -62,28 +62,28 @@ final class ConditionRules {
 
     /** Sequence of the last change of a key, or -1 if the key is absent. */
     private long newest(TableName table, byte[] key, boolean seesErasures) throws IOException {
-        Standing.Current entry = standing.current(table, key);
+        DecisionView.CurrentEntry entry = view.current(table, key);
         return entry == null ? -1 : lastChange(entry, seesErasures);
     }
 
     /** As {@link #newest}, for the newest entry of the key. */
-    private long lastChange(Standing.Current entry, boolean seesErasures) throws IOException {
+    private long lastChange(DecisionView.CurrentEntry entry, boolean seesErasures) throws IOException {
         if (entry.hides(now)) {
             return -1;
         }
-        return seesErasures ? Math.max(entry.sequence(), standing.erasedBy(entry)) : entry.sequence();
+        return seesErasures ? Math.max(entry.sequence(), view.erasedBy(entry)) : entry.sequence();
     }
 
     /** Checks every key of a range, deleted and expired ones too, and returns their number. */
     private int checkRange(Condition.RangeUnchanged condition, int keysMax, boolean seesErasures) throws IOException {
-        for (Planned planned : standing.planned()) {
+        for (Planned planned : view.planned()) {
             if (planned.table().equals(condition.table()) && condition.range().contains(planned.key())) {
                 throw new ConflictException(
                         condition, planned.key(), newest(condition.table(), planned.key(), seesErasures));
             }
         }
         int keys = 0;
-        try (EntryCursor cursor = standing.indexed(condition.table())) {
+        try (EntryCursor cursor = view.indexed(condition.table())) {
             byte[] from = condition.range().from();
             boolean there = from == null || from.length == 0 ? cursor.first() : cursor.seek(from, Long.MAX_VALUE);
             while (there) {
@@ -93,7 +93,7 @@ final class ConditionRules {
                     break;
                 }
                 IndexValue value = IndexValue.decode(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength());
-                long changed = lastChange(new Standing.Current(cursor.sequence(), null, value), seesErasures);
+                long changed = lastChange(new DecisionView.CurrentEntry(cursor.sequence(), null, value), seesErasures);
                 if (Math.max(cursor.sequence(), changed) >= condition.entries()
                         || value.hides(now) != value.hides(condition.timeMicros())) {
                     throw new ConflictException(condition, key, changed);

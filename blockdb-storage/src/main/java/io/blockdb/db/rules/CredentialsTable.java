@@ -132,14 +132,14 @@ public final class CredentialsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) {
+    byte[] valueOf(SystemOperation question) {
         return question.operation() instanceof Operation.SetPassword set
                 ? value(set.hash())
                 : value(((Operation.SetToken) question.operation()).digest());
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         if (question.operation() instanceof Operation.SetPassword set) {
             PrincipalsTable.requireActive(question, set.principal());
         } else if (question.operation() instanceof Operation.SetToken set) {
@@ -149,7 +149,7 @@ public final class CredentialsTable extends SystemTable {
         if (question.salt().length != EntryLeaf.SALT_LENGTH) {
             throw question.refuse(Reason.INVALID, "a credential needs a salt");
         }
-        Standing.Current current = question.current();
+        DecisionView.CurrentEntry current = question.current();
         byte[] value = valueOf(question);
         if (current != null && !question.isErased(current) && question.isValue(current, value)) {
             return question.exists();
@@ -159,8 +159,8 @@ public final class CredentialsTable extends SystemTable {
     }
 
     /** @throws io.blockdb.db.RefusedException if a key has a value that neither this batch nor an earlier one erases */
-    static void requireErased(Question question, byte[] key) throws IOException {
-        Standing.Current current = question.rules().standing().current(SystemTables.CREDENTIALS, key);
+    static void requireErased(SystemOperation question, byte[] key) throws IOException {
+        DecisionView.CurrentEntry current = question.rules().view().current(SystemTables.CREDENTIALS, key);
         if (current == null || question.isErased(current)) {
             return;
         }
@@ -177,8 +177,8 @@ public final class CredentialsTable extends SystemTable {
     }
 
     /** @throws io.blockdb.db.RefusedException if a principal has a credential that is not erased */
-    static void requireAllErased(Question question, String principal) throws IOException {
-        for (Standing.KeyOf key : question.rules().standing().keys(SystemTables.CREDENTIALS, prefix(principal))) {
+    static void requireAllErased(SystemOperation question, String principal) throws IOException {
+        for (DecisionView.TableKey key : question.rules().view().keys(SystemTables.CREDENTIALS, prefix(principal))) {
             requireErased(question, key.key());
         }
         for (Planned entry : question.added()) {
@@ -194,7 +194,7 @@ public final class CredentialsTable extends SystemTable {
 
     @Override
     @Nullable
-    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history) {
+    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history) {
         if (!history.isWhole) {
             return null;
         }

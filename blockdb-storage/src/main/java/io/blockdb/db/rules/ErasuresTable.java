@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code _erasures}: the erased values, keyed by the sequence of their entries. Only salted values can be erased, and only
- * if no {@link Protection} forbids it.
+ * if no {@link ErasureProtection} forbids it.
  */
 public final class ErasuresTable extends SystemTable {
     @Override
@@ -26,9 +26,9 @@ public final class ErasuresTable extends SystemTable {
     }
 
     @Override
-    byte @Nullable [] valueOf(Question question) throws IOException {
+    byte @Nullable [] valueOf(SystemOperation question) throws IOException {
         Operation.Erase erase = (Operation.Erase) question.operation();
-        Standing.Entry erased = question.rules().standing().entryAt(erase.sequence());
+        DecisionView.Entry erased = question.rules().view().entryAt(erase.sequence());
         return erased == null ? null : value(erased.table(), erased.key(), erase.reason());
     }
 
@@ -41,9 +41,9 @@ public final class ErasuresTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         Operation.Erase erase = (Operation.Erase) question.operation();
-        Standing.Entry entry = question.rules().standing().entryAt(erase.sequence());
+        DecisionView.Entry entry = question.rules().view().entryAt(erase.sequence());
         if (entry == null || entry.kind() != EntryLeaf.KIND_PUT || entry.saltLength() == 0) {
             throw question.refuse(Reason.NOT_ERASABLE, notErasable(entry, erase.sequence()));
         }
@@ -58,19 +58,20 @@ public final class ErasuresTable extends SystemTable {
     }
 
     /** The time of the proposal counts, so an earlier block that was dated ahead frees nothing. */
-    private static void requireUnprotected(Question question, Standing.Entry entry, long sequence) throws IOException {
+    private static void requireUnprotected(SystemOperation question, DecisionView.Entry entry, long sequence)
+            throws IOException {
         SystemRules rules = question.rules();
-        String obstacle = new Protection(
+        String obstacle = new ErasureProtection(
                         entry.table(),
                         RetentionTable.of(question, entry.table()),
                         rules.holds().values())
-                .obstacle(entry.key(), rules.timeOf(sequence), rules.now());
+                .blockingReason(entry.key(), rules.timeOf(sequence), rules.now());
         if (obstacle != null) {
-            throw Protection.refusal(question.number(), sequence, obstacle);
+            throw ErasureProtection.refusal(question.number(), sequence, obstacle);
         }
     }
 
-    private static String notErasable(Standing.@Nullable Entry entry, long sequence) {
+    private static String notErasable(DecisionView.@Nullable Entry entry, long sequence) {
         if (entry == null) {
             return "there is no entry with sequence " + sequence;
         }
@@ -82,7 +83,7 @@ public final class ErasuresTable extends SystemTable {
 
     @Override
     @Nullable
-    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history) {
+    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history) {
         return value == null ? null : history.erasures.add(leaf.key(), sequence);
     }
 }

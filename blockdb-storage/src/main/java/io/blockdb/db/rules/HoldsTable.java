@@ -78,11 +78,10 @@ public final class HoldsTable extends SystemTable {
     }
 
     /** The holds that stand before a batch, sorted by name. */
-    static Map<String, Entry> read(Standing standing) throws IOException {
+    static Map<String, Entry> read(DecisionView view) throws IOException {
         Map<String, Entry> holds = new TreeMap<>();
-        for (Standing.KeyOf key : standing.keys(SystemTables.HOLDS, new byte[0])) {
-            Entry hold =
-                    parse(key.key(), standing.value(Objects.requireNonNull(standing.current(key.table(), key.key()))));
+        for (DecisionView.TableKey key : view.keys(SystemTables.HOLDS, new byte[0])) {
+            Entry hold = parse(key.key(), view.value(Objects.requireNonNull(view.current(key.table(), key.key()))));
             if (hold.active()) {
                 holds.put(hold.name(), hold);
             }
@@ -101,7 +100,7 @@ public final class HoldsTable extends SystemTable {
     }
 
     @Override
-    byte @Nullable [] valueOf(Question question) throws IOException {
+    byte @Nullable [] valueOf(SystemOperation question) throws IOException {
         if (question.operation() instanceof Operation.PlaceHold place) {
             return entry(place).value();
         }
@@ -117,7 +116,7 @@ public final class HoldsTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         if (question.operation() instanceof Operation.PlaceHold place) {
             return place(question, entry(place));
         }
@@ -130,7 +129,7 @@ public final class HoldsTable extends SystemTable {
         return question.adds(value);
     }
 
-    private static Finding place(Question question, Entry hold) throws IOException {
+    private static Finding place(SystemOperation question, Entry hold) throws IOException {
         RetentionTable.requireLevel(question);
         question.requireTable(hold.table());
         Map<String, Entry> holds = question.rules().holds();
@@ -153,14 +152,14 @@ public final class HoldsTable extends SystemTable {
     }
 
     @Override
-    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
         String problem = RetentionTable.checkLevel(leaf, history);
         if (problem != null || value == null) {
             return problem;
         }
         Entry hold = parse(leaf.key(), value);
-        Entry before = history.retention.standing(hold.name());
+        Entry before = history.retention.activeHold(hold.name());
         if (hold.active() ? before != null : before == null ? history.isWhole : !before.hasKeysOf(hold)) {
             return "hold '" + hold.name()
                     + (hold.active() ? "' is placed while it stands" : "' is released, but no such hold stands");

@@ -79,7 +79,7 @@ public final class IndexesTable extends SystemTable {
     }
 
     @Override
-    byte @Nullable [] valueOf(Question question) throws IOException {
+    byte @Nullable [] valueOf(SystemOperation question) throws IOException {
         if (question.operation() instanceof Operation.CreateIndex create) {
             return value(create.fields(), create.unique(), ACTIVE);
         }
@@ -97,14 +97,14 @@ public final class IndexesTable extends SystemTable {
         });
     }
 
-    private static @Nullable Entry current(Question question) throws IOException {
+    private static @Nullable Entry current(SystemOperation question) throws IOException {
         byte[] key = question.key().key();
         byte[] value = question.value(SystemTables.INDEXES, key);
         return value == null ? null : parse(key, value);
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         Entry current = current(question);
         if (question.operation() instanceof Operation.DeleteIndex delete) {
             if (current == null || !current.active()) {
@@ -134,7 +134,7 @@ public final class IndexesTable extends SystemTable {
         return adds(question);
     }
 
-    private static void checkTable(Question question, Operation.CreateIndex create) throws IOException {
+    private static void checkTable(SystemOperation question, Operation.CreateIndex create) throws IOException {
         TableInfo table = question.rules().table(create.table());
         if (create.table().isSystem()
                 || !(table.declared()
@@ -160,7 +160,7 @@ public final class IndexesTable extends SystemTable {
         }
     }
 
-    private Finding adds(Question question) throws IOException {
+    private Finding adds(SystemOperation question) throws IOException {
         byte[] value = valueOf(question);
         if (value == null) {
             throw new IllegalStateException("an index that exists has no entry");
@@ -169,7 +169,7 @@ public final class IndexesTable extends SystemTable {
     }
 
     @Override
-    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
         Entry entry = value == null ? null : parse(leaf.key(), value);
         if (entry != null && entry.table().isSystem()) {

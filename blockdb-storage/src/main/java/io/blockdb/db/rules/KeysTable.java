@@ -62,13 +62,13 @@ public final class KeysTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) {
+    byte[] valueOf(SystemOperation question) {
         return question.operation() instanceof Operation.AddKey add
                 ? value(add.key(), add.node(), true)
                 : value(retired(question).key(), retired(question).node(), false);
     }
 
-    private static Operation.RetireKey retired(Question question) {
+    private static Operation.RetireKey retired(SystemOperation question) {
         return (Operation.RetireKey) question.operation();
     }
 
@@ -81,13 +81,13 @@ public final class KeysTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         return question.operation() instanceof Operation.AddKey add
                 ? add(question, add.key())
                 : retire(question, retired(question));
     }
 
-    private Finding add(Question question, VerifierKey key) throws IOException {
+    private Finding add(SystemOperation question, VerifierKey key) throws IOException {
         LedgerId ledgerId = question.rules().ledgerId();
         if (ledgerId == null || !key.origin().ledgerId().equals(ledgerId)) {
             throw question.refuse(Reason.KEY_CONFLICT, "key " + key + " belongs to another ledger than " + ledgerId);
@@ -99,7 +99,7 @@ public final class KeysTable extends SystemTable {
                     "key " + key + " has another name than the keys of this ledger: expected " + origin + ", found "
                             + key.origin());
         }
-        Standing.Current known = question.current();
+        DecisionView.CurrentEntry known = question.current();
         byte[] value = valueOf(question);
         if (known == null) {
             question.rules().name(key.origin());
@@ -112,18 +112,18 @@ public final class KeysTable extends SystemTable {
     }
 
     /** The origin of this ledger's keys, or null if there is no key yet. */
-    private static @Nullable Origin origin(Question question) throws IOException {
+    private static @Nullable Origin origin(SystemOperation question) throws IOException {
         Origin named = question.rules().origin();
         if (named != null) {
             return named;
         }
-        byte[] value = question.rules().standing().anyValue(SystemTables.KEYS);
+        byte[] value = question.rules().view().anyValue(SystemTables.KEYS);
         return value == null ? null : parse(value).key().origin();
     }
 
-    private Finding retire(Question question, Operation.RetireKey retire) throws IOException {
+    private Finding retire(SystemOperation question, Operation.RetireKey retire) throws IOException {
         VerifierKey key = retire.key();
-        Standing.Current known = question.current();
+        DecisionView.CurrentEntry known = question.current();
         byte[] value = valueOf(question);
         if (known == null) {
             throw question.refuse(Reason.KEY_CONFLICT, "the ledger has no key " + key.keyId());
@@ -139,7 +139,8 @@ public final class KeysTable extends SystemTable {
 
     @Override
     @Nullable
-    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history) throws IOException {
+    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
+            throws IOException {
         if (value == null) {
             return null;
         }
@@ -153,7 +154,7 @@ public final class KeysTable extends SystemTable {
             return "_keys: key " + id + " belongs to another ledger: expected " + history.ledgerId + ", found "
                     + key.origin().ledgerId();
         }
-        History.Key before = history.keys.put(id, new History.Key(key, entry.active()));
+        SystemTableHistory.Key before = history.keys.put(id, new SystemTableHistory.Key(key, entry.active()));
         Origin named = history.origin;
         history.origin = named == null ? key.origin() : named;
         if (named != null && !named.equals(key.origin())) {

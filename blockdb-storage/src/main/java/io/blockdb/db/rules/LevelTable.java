@@ -69,7 +69,7 @@ public final class LevelTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) {
+    byte[] valueOf(SystemOperation question) {
         Operation.RaiseLevel raise = (Operation.RaiseLevel) question.operation();
         return value(raise.level(), raise.writer());
     }
@@ -82,7 +82,7 @@ public final class LevelTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         int wanted = ((Operation.RaiseLevel) question.operation()).level();
         int level = question.rules().batchLevel();
         if (wanted == level) {
@@ -100,7 +100,8 @@ public final class LevelTable extends SystemTable {
 
     @Override
     @Nullable
-    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history) throws IOException {
+    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
+            throws IOException {
         if (value == null) {
             return null;
         }

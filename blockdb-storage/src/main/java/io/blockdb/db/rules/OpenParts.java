@@ -5,8 +5,8 @@ import io.blockdb.base.EntryCursor;
 import io.blockdb.base.IndexHit;
 import io.blockdb.db.OpenPart;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.Index;
 import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.ledger.Ledger;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -20,16 +20,16 @@ import java.util.List;
  * <p>Threading: any thread; only the committer calls {@link #remember}.
  */
 public final class OpenParts {
-    private final Index index;
+    private final LsmIndex index;
     private final Ledger ledger;
-    private volatile Known newest = new Known(0, List.of());
+    private volatile CachedParts newest = new CachedParts(0, List.of());
 
     /** Readers ask for this one between the append of a block and its publication. */
-    private volatile Known previous = newest;
+    private volatile CachedParts previous = newest;
 
-    private record Known(long entries, List<OpenPart> parts) {}
+    private record CachedParts(long entries, List<OpenPart> parts) {}
 
-    public OpenParts(Index index, Ledger ledger) {
+    public OpenParts(LsmIndex index, Ledger ledger) {
         this.index = index;
         this.ledger = ledger;
     }
@@ -37,7 +37,7 @@ public final class OpenParts {
     /** Keeps the parts that are open after a block that was appended. */
     public void remember(long entries, List<OpenPart> parts) {
         previous = newest;
-        newest = new Known(entries, parts);
+        newest = new CachedParts(entries, parts);
     }
 
     /**
@@ -46,12 +46,12 @@ public final class OpenParts {
      * @param entries the number of entries up to the end of a batch
      */
     public List<OpenPart> at(long entries) throws IOException {
-        Known known = newest;
+        CachedParts known = newest;
         if (known.entries != entries) {
             known = previous;
         }
         if (known.entries != entries) {
-            known = new Known(entries, read(entries));
+            known = new CachedParts(entries, read(entries));
             previous = known;
         }
         return known.parts;

@@ -37,14 +37,14 @@ final class PartRules {
     /** Once ended parts have added this much to a block, further ones wait for the next block. */
     private static final long ENDED_BYTES_MAX = 1 << 20;
 
-    private final Standing standing;
+    private final DecisionView view;
     private final SystemRules systemRules;
     private final List<OpenPart> open;
     private long endedBytes;
 
     /** @param open the parts that are open before the proposal, in the order of the ledger */
-    PartRules(Standing standing, SystemRules systemRules, List<OpenPart> open) {
-        this.standing = standing;
+    PartRules(DecisionView view, SystemRules systemRules, List<OpenPart> open) {
+        this.view = view;
         this.systemRules = systemRules;
         this.open = new ArrayList<>(open);
     }
@@ -70,7 +70,8 @@ final class PartRules {
     @Nullable
     Decision begin(Batch batch, Operation.Step step) throws IOException {
         checkShape(batch, step);
-        Standing.Current ended = standing.current(SystemTables.TRANSACTIONS, TransactionsTable.key(step.transaction()));
+        DecisionView.CurrentEntry ended =
+                view.current(SystemTables.TRANSACTIONS, TransactionsTable.key(step.transaction()));
         if (step instanceof Operation.EndPart end) {
             return ended == null ? end(end) : new Decision.Existing(ended.sequence(), 1);
         }
@@ -88,7 +89,7 @@ final class PartRules {
     }
 
     private void checkShape(Batch batch, Operation.Step step) throws IOException {
-        if (open.isEmpty() && !ShardsTable.isShard(standing)) {
+        if (open.isEmpty() && !ShardsTable.isShard(view)) {
             throw refuse(Reason.LEVEL_CONFLICT, "two-phase commit needs a ledger that is a shard");
         }
         List<Operation> others =
@@ -143,8 +144,8 @@ final class PartRules {
      */
     private void addErased(Batch batch, Footprint keys) throws IOException {
         for (Operation operation : batch.operations()) {
-            Standing.Entry erased =
-                    operation instanceof Operation.Erase erase ? standing.entryAt(erase.sequence()) : null;
+            DecisionView.Entry erased =
+                    operation instanceof Operation.Erase erase ? view.entryAt(erase.sequence()) : null;
             if (erased != null) {
                 keys.addRead(SystemTables.RETENTION, RetentionTable.key(erased.table()))
                         .addRead(SystemTables.HOLDS, KeyRange.all());
@@ -182,7 +183,7 @@ final class PartRules {
                 keys.addRead(SystemTables.TABLES, RetentionTable.key(set.table()));
             }
             if (!(operation instanceof Operation.Step)) {
-                Standing.KeyOf key = BatchDecider.keyOf(operation);
+                DecisionView.TableKey key = BatchDecider.keyOf(operation);
                 keys.addWrite(key.table(), key.key());
             }
         }
@@ -196,7 +197,7 @@ final class PartRules {
                     open.get(0), OPEN_MAX + " transactions are being committed in this shard; nothing was written");
         }
         List<Planned> added = new ArrayList<>(entries.size() + 1);
-        long sequence = standing.nextSequence();
+        long sequence = view.nextSequence();
         for (Planned entry : entries) {
             added.add(PartsTable.intention(entry, sequence++));
         }
@@ -216,10 +217,10 @@ final class PartRules {
                     Reason.INVALID,
                     "a value, or all keys together, are too large for a transaction over several shards");
         }
-        standing.checkRoom(added.size());
+        view.checkRoom(added.size());
         open.add(part);
         systemRules.begin(); // A table changes only when the part ends.
-        return new Decision.Added(standing.accept(batch.authorUtf8(), added), added.size());
+        return new Decision.Added(view.accept(batch.authorUtf8(), added), added.size());
     }
 
     /** The entry that commits a transaction, after the entries that the operations of its batch add. */
@@ -255,21 +256,21 @@ final class PartRules {
             added.add(outcome(
                     end, new DoneRecord(part.home(), end.decision(), part.sequence(), part.entries()).encode()));
         }
-        standing.checkRoom(added.size());
+        view.checkRoom(added.size());
         open.removeIf(each -> each.transaction().equals(end.transaction()));
         byte[] author = (part == null ? "" : part.author()).getBytes(UTF_8);
         for (Planned entry : added) {
             endedBytes +=
                     EntryLeaf.encodedLength(author.length, entry.table(), entry.key().length) + entry.value().length;
         }
-        return new Decision.Added(standing.accept(author, added), added.size());
+        return new Decision.Added(view.accept(author, added), added.size());
     }
 
     /** The entries of a part, exactly as they were prepared. */
     private List<Planned> intended(OpenPart part) throws IOException {
         List<Planned> entries = new ArrayList<>(part.entries() + 1);
         for (long sequence = part.sequence() - part.entries(); sequence < part.sequence(); sequence++) {
-            Planned entry = PartsTable.intended(standing.stored(intention(sequence)));
+            Planned entry = PartsTable.intended(view.stored(intention(sequence)));
             if (entry.table().equals(SystemTables.TABLES)) {
                 systemRules.declare(TablesTable.parse(entry.key(), entry.value()));
             }
@@ -291,8 +292,8 @@ final class PartRules {
         return entries;
     }
 
-    private Standing.Current intention(long sequence) throws IOException {
-        Standing.Current intention = standing.current(SystemTables.PARTS, PartsTable.key(sequence));
+    private DecisionView.CurrentEntry intention(long sequence) throws IOException {
+        DecisionView.CurrentEntry intention = view.current(SystemTables.PARTS, PartsTable.key(sequence));
         if (intention == null) {
             throw new CorruptionException("_parts", 0, 0, "the intention with sequence " + sequence + " is missing");
         }

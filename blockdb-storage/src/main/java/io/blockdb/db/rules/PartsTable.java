@@ -96,17 +96,17 @@ final class PartsTable extends SystemTable {
 
     /** A step never repeats an earlier request, because each attempt of a request is another transaction. */
     @Override
-    byte @Nullable [] valueOf(Question question) {
+    byte @Nullable [] valueOf(SystemOperation question) {
         return null;
     }
 
     @Override
-    Finding decide(Question question) {
+    Finding decide(SystemOperation question) {
         throw question.refuse(Reason.INVALID, "a step of two-phase commit must be the last operation of its batch");
     }
 
     @Override
-    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
         if (!Arrays.equals(leaf.key(), key(sequence))) {
             return "the key of an entry of _parts is not its sequence";

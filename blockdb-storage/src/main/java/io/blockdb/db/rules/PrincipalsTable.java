@@ -225,7 +225,7 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     @Override
-    byte @Nullable [] valueOf(Question question) throws IOException {
+    byte @Nullable [] valueOf(SystemOperation question) throws IOException {
         Operation operation = question.operation();
         if (operation instanceof Operation.AddPrincipal add) {
             return value(add.principal());
@@ -247,14 +247,14 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     /** The current state of a principal, or null if there never was one with this id. */
-    private static @Nullable Principal find(Question question, String id) throws IOException {
+    private static @Nullable Principal find(SystemOperation question, String id) throws IOException {
         byte[] key = principalKey(id);
         byte[] value = question.value(SystemTables.PRINCIPALS, key);
         return value == null ? null : principal(key, value);
     }
 
     /** @throws RefusedException if there is no such principal, or it was removed */
-    static Principal requireActive(Question question, String id) throws IOException {
+    static Principal requireActive(SystemOperation question, String id) throws IOException {
         Principal principal = find(question, id);
         if (principal == null || !principal.active()) {
             throw noPrincipal(question, id);
@@ -263,7 +263,7 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     /** @throws RefusedException if there is no such token, or it was revoked */
-    static void requireActive(Question question, String principal, String id) throws IOException {
+    static void requireActive(SystemOperation question, String principal, String id) throws IOException {
         byte[] key = tokenKey(principal, id);
         byte[] value = question.value(SystemTables.PRINCIPALS, key);
         if (value == null || !token(key, value).active()) {
@@ -271,18 +271,18 @@ public final class PrincipalsTable extends SystemTable {
         }
     }
 
-    private static RefusedException noPrincipal(Question question, String id) {
+    private static RefusedException noPrincipal(SystemOperation question, String id) {
         return question.refuse(Reason.NO_SUCH_PRINCIPAL, "there is no principal with id " + id + ", or it was removed");
     }
 
-    private static RefusedException noToken(Question question, String principal, String id) {
+    private static RefusedException noToken(SystemOperation question, String principal, String id) {
         return question.refuse(
                 Reason.NO_SUCH_PRINCIPAL,
                 "there is no token with id " + id + " of principal " + principal + ", or it was revoked");
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         Operation operation = question.operation();
         if (operation instanceof Operation.AddPrincipal add) {
             return add(question, value(add.principal()), add.principal().name());
@@ -302,8 +302,8 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     /** @param name name of a new principal, which must differ from all active ones; null if a token is added */
-    private static Finding add(Question question, byte[] value, @Nullable String name) throws IOException {
-        Standing.Current current = question.current();
+    private static Finding add(SystemOperation question, byte[] value, @Nullable String name) throws IOException {
+        DecisionView.CurrentEntry current = question.current();
         if (current == null) {
             if (name != null) {
                 requireFree(question, name);
@@ -316,14 +316,14 @@ public final class PrincipalsTable extends SystemTable {
         throw question.refuse(Reason.PRINCIPAL_CONFLICT, "this id was used before (see _principals); use another one");
     }
 
-    private static void requireFree(Question question, String name) throws IOException {
-        Set<Standing.KeyOf> keys = question.rules().standing().keys(SystemTables.PRINCIPALS, new byte[0]);
+    private static void requireFree(SystemOperation question, String name) throws IOException {
+        Set<DecisionView.TableKey> keys = question.rules().view().keys(SystemTables.PRINCIPALS, new byte[0]);
         for (Planned entry : question.added()) {
             if (entry.table().equals(SystemTables.PRINCIPALS)) {
-                keys.add(new Standing.KeyOf(entry.table(), entry.key()));
+                keys.add(new DecisionView.TableKey(entry.table(), entry.key()));
             }
         }
-        for (Standing.KeyOf other : keys) {
+        for (DecisionView.TableKey other : keys) {
             byte[] value = isPrincipal(other.key()) ? question.value(SystemTables.PRINCIPALS, other.key()) : null;
             Principal principal = value == null ? null : principal(other.key(), value);
             if (principal != null && principal.active() && principal.name().equals(name)) {
@@ -333,7 +333,7 @@ public final class PrincipalsTable extends SystemTable {
     }
 
     /** Applies the change to the current grants, so that two concurrent changes both take effect. */
-    private static Principal changed(Question question, Principal before, Operation.ChangeGrants change) {
+    private static Principal changed(SystemOperation question, Principal before, Operation.ChangeGrants change) {
         Set<Grant> grants = new TreeSet<>(before.grants());
         grants.addAll(change.granted());
         change.revoked().forEach(grants::remove);
@@ -344,7 +344,7 @@ public final class PrincipalsTable extends SystemTable {
         }
     }
 
-    private static Finding remove(Question question, String id) throws IOException {
+    private static Finding remove(SystemOperation question, String id) throws IOException {
         Principal before = find(question, id);
         if (before == null) {
             throw noPrincipal(question, id);
@@ -356,7 +356,7 @@ public final class PrincipalsTable extends SystemTable {
         return question.adds(value(before.removed()));
     }
 
-    private static Finding revoke(Question question, Operation.RevokeToken revoke) throws IOException {
+    private static Finding revoke(SystemOperation question, Operation.RevokeToken revoke) throws IOException {
         byte[] key = question.key().key();
         byte[] value = question.value(SystemTables.PRINCIPALS, key);
         if (value == null) {
@@ -374,7 +374,8 @@ public final class PrincipalsTable extends SystemTable {
 
     @Override
     @Nullable
-    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history) throws IOException {
+    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
+            throws IOException {
         if (value == null) {
             return null;
         }
@@ -384,7 +385,7 @@ public final class PrincipalsTable extends SystemTable {
         return problem == null || !history.isWhole ? null : "_principals: " + problem;
     }
 
-    private static @Nullable String check(Principal principal, History history) {
+    private static @Nullable String check(Principal principal, SystemTableHistory history) {
         String id = principal.id();
         Principal before = history.principals.put(id, principal);
         if (before != null && !before.active()) {
@@ -409,7 +410,7 @@ public final class PrincipalsTable extends SystemTable {
                 : "principals " + other + " and " + id + " have the same name '" + principal.name() + "'";
     }
 
-    private static @Nullable String check(ApiToken token, History history) {
+    private static @Nullable String check(ApiToken token, SystemTableHistory history) {
         ApiToken before = history.tokens.put(token.principal() + token.id(), token);
         if (before == null) {
             return token.active() && history.isActive(token.principal())

@@ -38,7 +38,7 @@ public final class RetentionHistory {
     }
 
     /** The hold of a name that stands after the entries so far, or null. */
-    HoldsTable.@Nullable Entry standing(String name) {
+    HoldsTable.@Nullable Entry activeHold(String name) {
         Span span = standing.get(name);
         return span == null ? null : span.hold();
     }
@@ -55,8 +55,8 @@ public final class RetentionHistory {
     }
 
     /** What protected a table when the entry with a sequence was written. */
-    public Protection at(TableName table, long sequence) {
-        return new Protection(
+    public ErasureProtection at(TableName table, long sequence) {
+        return new ErasureProtection(
                 table,
                 ruleAt(table, sequence),
                 Stream.concat(released.stream(), standing.values().stream())

@@ -46,7 +46,7 @@ public final class RetentionTable extends SystemTable {
     }
 
     /** The rule of a table, with the changes of the batch so far. */
-    static RetentionRule of(Question question, TableName table) throws IOException {
+    static RetentionRule of(SystemOperation question, TableName table) throws IOException {
         return question.rules().batchLevel() < LEVEL
                 ? RetentionRule.NONE
                 : parse(question.value(SystemTables.RETENTION, key(table)));
@@ -58,7 +58,7 @@ public final class RetentionTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) throws IOException {
+    byte[] valueOf(SystemOperation question) throws IOException {
         RetentionRule rule = changed(question);
         return SystemTables.json(out -> {
             out.writeNumberField("keep", rule.keep().toSeconds());
@@ -66,7 +66,7 @@ public final class RetentionTable extends SystemTable {
         });
     }
 
-    private static RetentionRule changed(Question question) throws IOException {
+    private static RetentionRule changed(SystemOperation question) throws IOException {
         Operation.SetRetention set = (Operation.SetRetention) question.operation();
         try {
             return set.appliedTo(of(question, set.table()));
@@ -76,7 +76,7 @@ public final class RetentionTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         TableName table = ((Operation.SetRetention) question.operation()).table();
         requireLevel(question);
         question.requireTable(table);
@@ -101,7 +101,7 @@ public final class RetentionTable extends SystemTable {
                 : null;
     }
 
-    static void requireLevel(Question question) {
+    static void requireLevel(SystemOperation question) {
         int level = question.rules().batchLevel();
         if (level < LEVEL) {
             throw question.refuse(
@@ -110,14 +110,14 @@ public final class RetentionTable extends SystemTable {
     }
 
     /** What is wrong if an entry of this table, {@code _holds} or {@code _sweeps} comes before its level; or null. */
-    static @Nullable String checkLevel(EntryLeaf leaf, History history) {
+    static @Nullable String checkLevel(EntryLeaf leaf, SystemTableHistory history) {
         return history.level < LEVEL && history.isWhole
                 ? leaf.table() + " needs level " + LEVEL + " of the rules, found " + history.level
                 : null;
     }
 
     @Override
-    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
         String problem = checkLevel(leaf, history);
         if (problem != null || value == null) {

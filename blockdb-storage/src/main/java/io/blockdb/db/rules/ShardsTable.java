@@ -26,8 +26,8 @@ public final class ShardsTable extends SystemTable {
     }
 
     /** Whether a ledger has the entry. */
-    static boolean isShard(Standing standing) throws IOException {
-        return standing.current(SystemTables.SHARDS, key()) != null;
+    static boolean isShard(DecisionView view) throws IOException {
+        return view.current(SystemTables.SHARDS, key()) != null;
     }
 
     /** Parses the value of the entry. */
@@ -50,12 +50,12 @@ public final class ShardsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) {
+    byte[] valueOf(SystemOperation question) {
         return ((Operation.DeclareShards) question.operation()).layout().encode();
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         if (question.rules().batchLevel() < LEVEL) {
             throw question.refuse(
                     Reason.LEVEL_CONFLICT,
@@ -67,7 +67,7 @@ public final class ShardsTable extends SystemTable {
                 || ((Operation.DeclareShards) question.operation()).layout().shardOf(own) < 0) {
             throw question.refuse(Reason.INVALID, "the layout does not name this ledger");
         }
-        Standing.Current current = question.current();
+        DecisionView.CurrentEntry current = question.current();
         if (current != null && question.isValue(current, valueOf(question))) {
             return question.exists();
         }
@@ -81,7 +81,7 @@ public final class ShardsTable extends SystemTable {
     }
 
     @Override
-    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
         boolean again = history.hasLayout;
         history.hasLayout = true;

@@ -113,7 +113,7 @@ public final class StateTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) {
+    byte[] valueOf(SystemOperation question) {
         if (question.operation() instanceof Operation.SetProved set) {
             return set.proved() ? ON : OFF;
         }
@@ -121,7 +121,7 @@ public final class StateTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         byte[] value = question.value(SystemTables.STATE, question.key().key());
         if (question.operation() instanceof Operation.SetProved set) {
             return decideSwitch(question, set, value);
@@ -134,7 +134,7 @@ public final class StateTable extends SystemTable {
                 question.value(SystemTables.SHARDS, ShardsTable.key()),
                 question.rules().ledgerId());
         String problem =
-                problem(parse(value), add.root(), question.rules().standing().height(), place);
+                problem(parse(value), add.root(), question.rules().view().height(), place);
         if (problem != null) {
             throw question.refuse(
                     Reason.TABLE_CONFLICT, "the root of table '" + add.table() + "' is refused: " + problem);
@@ -142,7 +142,7 @@ public final class StateTable extends SystemTable {
         return question.adds(valueOf(question));
     }
 
-    private Finding decideSwitch(Question question, Operation.SetProved set, byte @Nullable [] value)
+    private Finding decideSwitch(SystemOperation question, Operation.SetProved set, byte @Nullable [] value)
             throws IOException {
         TableName name = set.table();
         if (name.isSystem()) {
@@ -165,7 +165,7 @@ public final class StateTable extends SystemTable {
 
     /** The rules of roots are checked where their hashes are, because that reads the roots in order. */
     @Override
-    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
         Entry unused = parse(value);
         TableName table = table(leaf.key());

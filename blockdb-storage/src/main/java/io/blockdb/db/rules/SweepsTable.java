@@ -40,7 +40,7 @@ public final class SweepsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) {
+    byte[] valueOf(SystemOperation question) {
         Operation.Sweep sweep = (Operation.Sweep) question.operation();
         return SystemTables.json(out -> {
             out.writeNumberField("next", sweep.next());
@@ -50,10 +50,10 @@ public final class SweepsTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         Operation.Sweep sweep = (Operation.Sweep) question.operation();
-        Standing.Current rule = question.rules()
-                .standing()
+        DecisionView.CurrentEntry rule = question.rules()
+                .view()
                 .current(SystemTables.RETENTION, question.key().key());
         if (rule == null || rule.sequence() != sweep.rule()) {
             throw question.refuse(
@@ -63,7 +63,7 @@ public final class SweepsTable extends SystemTable {
     }
 
     @Override
-    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
         String problem = RetentionTable.checkLevel(leaf, history);
         if (problem != null || value == null) {

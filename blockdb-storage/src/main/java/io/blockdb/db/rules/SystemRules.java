@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: the committer only.
  */
 final class SystemRules {
-    private final Standing standing;
-    private final Catalog catalog;
+    private final DecisionView view;
+    private final TableCatalog catalog;
     private final @Nullable LedgerId ledgerId;
     private final long timestamp;
     private final long now;
@@ -44,10 +44,11 @@ final class SystemRules {
     private @Nullable Map<String, HoldsTable.Entry> holds;
 
     /** {@code timestamp} and {@code now} are as for {@link BatchDecider}. */
-    SystemRules(Standing standing, Catalog catalog, int level, @Nullable LedgerId ledgerId, long timestamp, long now) {
+    SystemRules(
+            DecisionView view, TableCatalog catalog, int level, @Nullable LedgerId ledgerId, long timestamp, long now) {
         this.timestamp = timestamp;
         this.now = now;
-        this.standing = standing;
+        this.view = view;
         this.catalog = catalog;
         this.level = level;
         this.batchLevel = level;
@@ -92,16 +93,16 @@ final class SystemRules {
     // ---- Deciding
 
     /** The key of a system table that an operation writes. */
-    static Standing.KeyOf keyOf(Operation operation) {
+    static DecisionView.TableKey keyOf(Operation operation) {
         return keyOf(AllSystemTables.of(operation), operation);
     }
 
-    private static Standing.KeyOf keyOf(SystemTable table, Operation operation) {
+    private static DecisionView.TableKey keyOf(SystemTable table, Operation operation) {
         byte[] key = table.keyOf(operation);
         if (key == null) {
             throw new IllegalArgumentException(table.name() + " does not take " + operation);
         }
-        return new Standing.KeyOf(table.name(), key);
+        return new DecisionView.TableKey(table.name(), key);
     }
 
     /**
@@ -112,7 +113,7 @@ final class SystemRules {
      */
     Finding find(Operation operation, int number, byte[] salt, List<Planned> added) throws IOException {
         SystemTable table = AllSystemTables.of(operation);
-        return table.decide(new Question(operation, keyOf(table, operation), number, salt, added, this));
+        return table.decide(new SystemOperation(operation, keyOf(table, operation), number, salt, added, this));
     }
 
     /**
@@ -122,15 +123,15 @@ final class SystemRules {
     @Nullable
     Planned entryOf(Operation operation) throws IOException {
         SystemTable table = AllSystemTables.of(operation);
-        Standing.KeyOf key = keyOf(table, operation);
-        byte[] value = table.valueOf(new Question(operation, key, 0, Batch.NO_SALT, List.of(), this));
+        DecisionView.TableKey key = keyOf(table, operation);
+        byte[] value = table.valueOf(new SystemOperation(operation, key, 0, Batch.NO_SALT, List.of(), this));
         return value == null ? null : Planned.system(key.table(), key.key(), value);
     }
 
     // ---- What the system tables ask and change
 
-    Standing standing() {
-        return standing;
+    DecisionView view() {
+        return view;
     }
 
     @Nullable
@@ -154,7 +155,7 @@ final class SystemRules {
     /** The holds that stand after the operations of this batch so far, by name. {@link HoldsTable} changes them. */
     Map<String, HoldsTable.Entry> holds() throws IOException {
         if (holds == null) {
-            holds = HoldsTable.read(standing);
+            holds = HoldsTable.read(view);
         }
         return holds;
     }
@@ -166,7 +167,7 @@ final class SystemRules {
 
     /** The time of the block that has an entry, or will have it. */
     long timeOf(long sequence) throws IOException {
-        return sequence >= standing.firstSequence() ? timestamp : standing.timeOf(sequence);
+        return sequence >= view.firstSequence() ? timestamp : view.timeOf(sequence);
     }
 
     /** The level of the rules after the operations of this batch so far. */

@@ -46,7 +46,7 @@ public final class TablesTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) {
+    byte[] valueOf(SystemOperation question) {
         if (question.operation() instanceof Operation.CreateTable create) {
             return value(create.policy(), create.erasable());
         }
@@ -62,13 +62,13 @@ public final class TablesTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         return question.operation() instanceof Operation.CreateTable create
                 ? create(question, create)
                 : alter(question, (Operation.AlterTable) question.operation());
     }
 
-    private Finding create(Question question, Operation.CreateTable create) throws IOException {
+    private Finding create(SystemOperation question, Operation.CreateTable create) throws IOException {
         TableName name = create.table();
         if (name.isSystem()) {
             throw question.refuse(
@@ -103,7 +103,7 @@ public final class TablesTable extends SystemTable {
         return question.adds(valueOf(question));
     }
 
-    private Finding alter(Question question, Operation.AlterTable alter) throws IOException {
+    private Finding alter(SystemOperation question, Operation.AlterTable alter) throws IOException {
         TableName name = alter.table();
         TableInfo info = question.rules().table(name);
         question.requireTable(name);
@@ -122,7 +122,8 @@ public final class TablesTable extends SystemTable {
 
     @Override
     @Nullable
-    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history) throws IOException {
+    public String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
+            throws IOException {
         if (value == null) {
             return null;
         }

@@ -60,7 +60,7 @@ public final class TransactionsTable extends SystemTable {
     }
 
     @Override
-    byte[] valueOf(Question question) {
+    byte[] valueOf(SystemOperation question) {
         return value((Operation.EndTransaction) question.operation());
     }
 
@@ -74,14 +74,14 @@ public final class TransactionsTable extends SystemTable {
     }
 
     @Override
-    Finding decide(Question question) throws IOException {
+    Finding decide(SystemOperation question) throws IOException {
         if (question.rules().batchLevel() < LEVEL) {
             throw question.refuse(
                     Reason.LEVEL_CONFLICT,
                     "outcomes of transactions need level " + LEVEL + " of the rules, which is "
                             + question.rules().batchLevel());
         }
-        Standing.Current current = question.current();
+        DecisionView.CurrentEntry current = question.current();
         if (current != null) {
             String id = ((Operation.EndTransaction) question.operation()).transaction();
             throw question.refuse(
@@ -92,7 +92,7 @@ public final class TransactionsTable extends SystemTable {
     }
 
     @Override
-    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, History history)
+    public @Nullable String check(EntryLeaf leaf, byte @Nullable [] value, long sequence, SystemTableHistory history)
             throws IOException {
         if (history.level < LEVEL && history.isWhole) {
             return "an outcome of a transaction needs level " + LEVEL + " of the rules, found " + history.level;
@@ -117,7 +117,7 @@ public final class TransactionsTable extends SystemTable {
         return decision == null ? null : checkBatch(id, decision.entries(), decision.digest(), history);
     }
 
-    private static @Nullable String checkBatch(String id, int entries, Hash digest, History history) {
+    private static @Nullable String checkBatch(String id, int entries, Hash digest, SystemTableHistory history) {
         MerkleTree written = new MerkleTree();
         history.batch.forEach(leaf -> written.append(leaf.hash()));
         return written.size() == entries && written.root().equals(digest)

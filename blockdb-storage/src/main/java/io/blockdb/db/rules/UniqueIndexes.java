@@ -1,8 +1,8 @@
 package io.blockdb.db.rules;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.find.Claims;
 import io.blockdb.db.find.SortField;
+import io.blockdb.db.find.UniqueClaims;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +18,9 @@ public interface UniqueIndexes {
      *
      * @param sequence of the entry that declares it
      */
-    record Unique(IndexesTable.Entry entry, long sequence, Claims claims) {
-        public Unique(IndexesTable.Entry entry, long sequence) {
-            this(entry, sequence, new Claims(SortField.parse(entry.fields())));
+    record UniqueIndex(IndexesTable.Entry entry, long sequence, UniqueClaims claims) {
+        public UniqueIndex(IndexesTable.Entry entry, long sequence) {
+            this(entry, sequence, new UniqueClaims(SortField.parse(entry.fields())));
         }
     }
 
@@ -28,9 +28,9 @@ public interface UniqueIndexes {
     record Claimant(byte[] key, long sequence) {}
 
     /** The unique indexes of a table, in the order of their declarations. */
-    List<Unique> of(TableName table) throws IOException;
+    List<UniqueIndex> of(TableName table) throws IOException;
 
     /** The newest put with a claim and a sequence below {@code before}, or null. Erased values may be left out. */
     @Nullable
-    Claimant newest(Unique index, byte[] claim, long before) throws IOException;
+    Claimant newest(UniqueIndex index, byte[] claim, long before) throws IOException;
 }

@@ -6,10 +6,10 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Planned;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
-import io.blockdb.db.find.Claims;
+import io.blockdb.db.find.UniqueClaims;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.rules.UniqueIndexes.Claimant;
-import io.blockdb.db.rules.UniqueIndexes.Unique;
+import io.blockdb.db.rules.UniqueIndexes.UniqueIndex;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.proof.MerkleTree;
 import java.io.IOException;
@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: the committer only. One object serves one proposal.
  */
 final class UniqueRule {
-    private final Standing standing;
+    private final DecisionView view;
     private final UniqueIndexes stored;
     private final long now;
 
     /** The unique indexes of the tables whose declarations were changed by accepted batches. */
-    private final Map<TableName, List<Unique>> declared = new HashMap<>();
+    private final Map<TableName, List<UniqueIndex>> declared = new HashMap<>();
 
     /** The puts of accepted batches for each claim, oldest first. */
     private final Map<Claim, List<Claimant>> accepted = new HashMap<>();
@@ -48,8 +48,8 @@ final class UniqueRule {
     }
 
     /** @param now the time of the proposal */
-    UniqueRule(Standing standing, UniqueIndexes stored, long now) {
-        this.standing = standing;
+    UniqueRule(DecisionView view, UniqueIndexes stored, long now) {
+        this.view = view;
         this.stored = stored;
         this.now = now;
     }
@@ -71,12 +71,12 @@ final class UniqueRule {
     /** Checks one batch. */
     private final class Check {
         private final List<Planned> entries;
-        private final long first = standing.nextSequence();
-        private final Map<TableName, List<Unique>> changed = new HashMap<>();
+        private final long first = view.nextSequence();
+        private final Map<TableName, List<UniqueIndex>> changed = new HashMap<>();
         private final Map<Claim, Claimant> claimed = new HashMap<>();
 
         /** The keys that the batch writes; filled when it is first needed. */
-        private final Set<Standing.KeyOf> written = new HashSet<>();
+        private final Set<DecisionView.TableKey> written = new HashSet<>();
 
         private int claims;
 
@@ -106,28 +106,28 @@ final class UniqueRule {
         }
 
         private void declare(IndexesTable.Entry entry, long sequence) throws IOException {
-            List<Unique> indexes = new ArrayList<>(indexesOf(entry.table()));
+            List<UniqueIndex> indexes = new ArrayList<>(indexesOf(entry.table()));
             indexes.removeIf(index -> index.entry().name().equals(entry.name()));
             if (entry.active() && entry.unique()) {
-                indexes.add(new Unique(entry, sequence));
+                indexes.add(new UniqueIndex(entry, sequence));
             }
             changed.put(entry.table(), indexes);
         }
 
-        private List<Unique> indexesOf(TableName table) throws IOException {
-            List<Unique> indexes = changed.getOrDefault(table, declared.get(table));
+        private List<UniqueIndex> indexesOf(TableName table) throws IOException {
+            List<UniqueIndex> indexes = changed.getOrDefault(table, declared.get(table));
             return indexes != null ? indexes : stored.of(table);
         }
 
         /** Takes all claims of an operation and returns null, or takes none and says why. */
         private @Nullable String claim(int number) throws IOException {
             Planned entry = entries.get(number);
-            List<Unique> indexes = indexesOf(entry.table());
+            List<UniqueIndex> indexes = indexesOf(entry.table());
             if (indexes.isEmpty() || entry.kind() != EntryLeaf.KIND_PUT) {
                 return null;
             }
             List<Claim> free = new ArrayList<>(indexes.size());
-            for (Unique index : indexes) {
+            for (UniqueIndex index : indexes) {
                 for (byte[] bytes : claimsOf(index, number)) {
                     Claim claim = new Claim(index.sequence(), ByteBuffer.wrap(shortened(bytes)));
                     Claimant holder =
@@ -143,47 +143,47 @@ final class UniqueRule {
             return null;
         }
 
-        private List<byte[]> claimsOf(Unique index, int number) {
+        private List<byte[]> claimsOf(UniqueIndex index, int number) {
             Planned entry = entries.get(number);
             List<byte[]> found = index.claims().of(entry.value());
             if (found == null) {
                 throw new RefusedException(
                         Reason.INVALID,
                         List.of(number),
-                        "key " + KeyText.of(entry.key()) + " has more than " + Claims.COUNT_MAX
+                        "key " + KeyText.of(entry.key()) + " has more than " + UniqueClaims.COUNT_MAX
                                 + " different values for " + named(index) + "; use shorter arrays");
             }
             claims += found.size();
-            if (claims > Claims.BATCH_MAX) {
+            if (claims > UniqueClaims.BATCH_MAX) {
                 throw new RefusedException(
                         Reason.INVALID,
                         List.of(),
-                        "the batch has more than " + Claims.BATCH_MAX
+                        "the batch has more than " + UniqueClaims.BATCH_MAX
                                 + " values for unique indexes; write smaller batches");
             }
             return found;
         }
 
         /** The put of an earlier batch that holds a claim after this batch, or null. */
-        private @Nullable Claimant earlierHolder(Unique index, Claim claim, byte[] bytes) throws IOException {
+        private @Nullable Claimant earlierHolder(UniqueIndex index, Claim claim, byte[] bytes) throws IOException {
             Claimant put = newestNotErased(index, claim, bytes);
             TableName table = index.entry().table();
             if (put == null || writes(table, put.key())) {
                 return null;
             }
-            Standing.Current current = standing.current(table, put.key());
+            DecisionView.CurrentEntry current = view.current(table, put.key());
             return current != null && current.sequence() == put.sequence() && !current.hides(now) ? put : null;
         }
 
         /** Members remove erased values from their indexes at different times, so these never count. */
-        private @Nullable Claimant newestNotErased(Unique index, Claim claim, byte[] bytes) throws IOException {
+        private @Nullable Claimant newestNotErased(UniqueIndex index, Claim claim, byte[] bytes) throws IOException {
             List<Claimant> planned = accepted.getOrDefault(claim, List.of());
             for (int i = planned.size() - 1; i >= 0; i--) {
                 if (!isErased(planned.get(i))) {
                     return planned.get(i);
                 }
             }
-            Claimant put = index.sequence() < standing.firstSequence() ? stored.newest(index, bytes, first) : null;
+            Claimant put = index.sequence() < view.firstSequence() ? stored.newest(index, bytes, first) : null;
             while (put != null && isErased(put)) {
                 put = stored.newest(index, bytes, put.sequence());
             }
@@ -192,18 +192,18 @@ final class UniqueRule {
 
         private boolean isErased(Claimant put) throws IOException {
             byte[] key = SystemTables.erasureKey(put.sequence());
-            return writes(SystemTables.ERASURES, key) || standing.current(SystemTables.ERASURES, key) != null;
+            return writes(SystemTables.ERASURES, key) || view.current(SystemTables.ERASURES, key) != null;
         }
 
         private boolean writes(TableName table, byte[] key) {
             if (written.isEmpty()) {
-                entries.forEach(entry -> written.add(new Standing.KeyOf(entry.table(), entry.key())));
+                entries.forEach(entry -> written.add(new DecisionView.TableKey(entry.table(), entry.key())));
             }
-            return written.contains(new Standing.KeyOf(table, key));
+            return written.contains(new DecisionView.TableKey(table, key));
         }
 
         /** Names no stored key, because the writer may not be allowed to read, and no value, which may be erased. */
-        private String duplicate(Unique index, Planned entry, Claimant holder) {
+        private String duplicate(UniqueIndex index, Planned entry, Claimant holder) {
             String other = holder.sequence() < first
                     ? "the entry with sequence " + holder.sequence()
                     : "key " + KeyText.of(holder.key()) + " of the same batch";
@@ -218,7 +218,7 @@ final class UniqueRule {
         return claim.length < Hash.LENGTH ? claim : MerkleTree.leafHash(claim).toBytes();
     }
 
-    private static String named(Unique index) {
+    private static String named(UniqueIndex index) {
         return "unique index '" + index.entry().name() + "' of table '"
                 + index.entry().table() + "'";
     }

@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VerifiedBlock {
     private final LedgerBlock block;
-    private final Catalog catalog;
+    private final TableCatalog catalog;
     private final List<BlockEntry> entries;
     private final List<EntryLeaf> leaves;
     private final Map<TableName, TableInfo> tablesChanged = new HashMap<>();
     private int level;
 
-    private VerifiedBlock(LedgerBlock block, Catalog catalog, int level) throws CorruptionException {
+    private VerifiedBlock(LedgerBlock block, TableCatalog catalog, int level) throws CorruptionException {
         this.block = block;
         this.catalog = catalog;
         this.level = level;
@@ -59,7 +59,7 @@ public final class VerifiedBlock {
      * @param level the level of the rules before the block
      */
     public static VerifiedBlock of(
-            LedgerBlock block, LedgerPoint before, @Nullable LedgerId ledgerId, Catalog catalog, int level)
+            LedgerBlock block, LedgerPoint before, @Nullable LedgerId ledgerId, TableCatalog catalog, int level)
             throws IOException {
         block.checkFollows(before);
         if (ledgerId != null && !ledgerId.equals(block.header().ledgerId())) {

@@ -4,9 +4,9 @@ import io.blockdb.base.IndexHit;
 import io.blockdb.base.TableName;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.Operation;
-import io.blockdb.db.find.Claims;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.SortField;
+import io.blockdb.db.find.UniqueClaims;
 import io.blockdb.db.index.FieldIndex;
 import io.blockdb.db.index.IndexValue;
 import io.blockdb.db.rules.IndexesTable;
@@ -95,11 +95,11 @@ final class DeclaredIndex {
 
     /** How many claims some writes have in this index. Stops counting at {@code most}. */
     int claims(List<Operation> operations, int most) {
-        Claims claims = null;
+        UniqueClaims claims = null;
         int count = 0;
         for (int i = 0; i < operations.size() && count < most; i++) {
             if (operations.get(i) instanceof Operation.Put put && put.table().equals(table())) {
-                claims = claims == null ? new Claims(fields) : claims;
+                claims = claims == null ? new UniqueClaims(fields) : claims;
                 List<byte[]> found = claims.of(put.value());
                 count += found == null ? 0 : found.size();
             }

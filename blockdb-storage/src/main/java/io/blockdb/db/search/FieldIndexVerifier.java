@@ -6,7 +6,7 @@ import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyReport.Failure;
 import io.blockdb.db.VerifyScope;
 import io.blockdb.db.audit.FieldIndexAudit;
-import io.blockdb.db.audit.UniqueValues;
+import io.blockdb.db.audit.UniqueIndexAudit;
 import io.blockdb.db.audit.Verifier;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.proved.StateAudit;
@@ -148,7 +148,7 @@ public final class FieldIndexVerifier {
                 .run(index.table(), index.keys(), state.ledger(), state.erasedValues(), end);
         return failure != null || !index.isUnique()
                 ? failure
-                : new UniqueValues(state.index(), state.ledger(), state.erasedValues(), index.table())
+                : new UniqueIndexAudit(state.index(), state.ledger(), state.erasedValues(), index.table())
                         .check(index.index(), index.name(), end);
     }
 

@@ -8,20 +8,20 @@ import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Options;
-import io.blockdb.db.find.Claims;
-import io.blockdb.db.find.Criteria;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.IndexRange;
+import io.blockdb.db.find.ParsedQuery;
 import io.blockdb.db.find.SortField;
+import io.blockdb.db.find.UniqueClaims;
 import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.format.SystemTables;
 import io.blockdb.db.index.FieldIndex;
-import io.blockdb.db.index.FieldMemory;
-import io.blockdb.db.index.FieldStep;
+import io.blockdb.db.index.FieldIndexMemory;
+import io.blockdb.db.index.FieldIndexUpdate;
 import io.blockdb.db.rules.IndexesTable;
 import io.blockdb.db.state.KeyCursor;
 import io.blockdb.db.state.LedgerState;
-import io.blockdb.db.state.View;
+import io.blockdb.db.state.ReadView;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
 import io.blockdb.ledger.LedgerCursor;
@@ -237,7 +237,7 @@ public final class FieldIndexes implements AutoCloseable {
     static Map<Long, IndexesTable.Entry> declarations(LedgerState state, long entries) throws IOException {
         Map<Long, IndexesTable.Entry> active = new TreeMap<>();
         try (KeyCursor cursor =
-                new View(state, entries, 0, state.damage()).cursor(SystemTables.INDEXES, KeyRange.all())) {
+                new ReadView(state, entries, 0, state.damage()).cursor(SystemTables.INDEXES, KeyRange.all())) {
             while (cursor.next()) {
                 IndexesTable.Entry entry = IndexesTable.parse(cursor.key(), cursor.value());
                 if (entry.active()) {
@@ -309,7 +309,7 @@ public final class FieldIndexes implements AutoCloseable {
         }
     }
 
-    /** How many claims in unique indexes some writes have. Stops counting at {@link Claims#BATCH_MAX}. */
+    /** How many claims in unique indexes some writes have. Stops counting at {@link UniqueClaims#BATCH_MAX}. */
     public int claims(List<Operation> operations) {
         if (state.level() < IndexesTable.UNIQUE_LEVEL) {
             return 0;
@@ -317,10 +317,10 @@ public final class FieldIndexes implements AutoCloseable {
         int count = 0;
         try {
             for (DeclaredIndex each : current().values()) {
-                count += each.isUnique() ? each.claims(operations, Claims.BATCH_MAX - count) : 0;
+                count += each.isUnique() ? each.claims(operations, UniqueClaims.BATCH_MAX - count) : 0;
             }
         } catch (IOException e) {
-            return Claims.BATCH_MAX; // Only a write that needs the index may fail.
+            return UniqueClaims.BATCH_MAX; // Only a write that needs the index may fail.
         }
         return count;
     }
@@ -331,14 +331,14 @@ public final class FieldIndexes implements AutoCloseable {
      * Adds some of what an index lacks of the first entries. Returns false if it lacks nothing, if it is closed, or if a
      * reader has no more memory.
      *
-     * @param work as for a {@link FieldStep}
+     * @param work as for a {@link FieldIndexUpdate}
      */
     public boolean add(DeclaredIndex behind, long entries, IntConsumer work) throws IOException {
         if (behind.index().reached().entries() >= entries) {
             return false;
         }
         Lock lock = behind.adding();
-        FieldMemory.lock(lock, work);
+        FieldIndexMemory.lock(lock, work);
         try {
             LedgerPoint from = behind.index().reached();
             if (closed || behind.isClosed() || from.entries() >= entries) {
@@ -384,7 +384,8 @@ public final class FieldIndexes implements AutoCloseable {
     private boolean step(
             DeclaredIndex index, List<LedgerBlock> blocks, LedgerCursor cursor, long entries, IntConsumer work)
             throws IOException {
-        try (FieldStep step = new FieldStep(index.index(), index.table(), index.fields(), index.isUnique(), work)) {
+        try (FieldIndexUpdate step =
+                new FieldIndexUpdate(index.index(), index.table(), index.fields(), index.isUnique(), work)) {
             for (LedgerBlock block : blocks) {
                 if (!step.add(block)) {
                     return false;
@@ -468,7 +469,7 @@ public final class FieldIndexes implements AutoCloseable {
 
     /** The best index for a query, or null if none helps. It may lack entries. */
     @Nullable
-    Choice choose(Criteria query, long entries) throws IOException {
+    Choice choose(ParsedQuery query, long entries) throws IOException {
         Choice best = null;
         for (DeclaredIndex each : searchable(entries).values()) {
             if (each.table().equals(query.table())) {

@@ -2,12 +2,12 @@ package io.blockdb.db.search;
 
 import io.blockdb.db.Hits;
 import io.blockdb.db.Revision;
-import io.blockdb.db.find.Criteria;
 import io.blockdb.db.find.IndexKeys;
 import io.blockdb.db.find.IndexRange;
-import io.blockdb.db.find.Matcher;
+import io.blockdb.db.find.ParsedQuery;
+import io.blockdb.db.find.QueryMatcher;
 import io.blockdb.db.find.SearchPosition;
-import io.blockdb.db.state.View;
+import io.blockdb.db.state.ReadView;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -28,12 +28,12 @@ final class IndexSearch {
 
     private static final byte[] FIRST_ODD = {0};
 
-    private final Criteria query;
+    private final ParsedQuery query;
     private final DeclaredIndex index;
     private final IndexRange range;
     private final SearchBudget budget;
-    private final Matcher matcher;
-    private final FirstHits page;
+    private final QueryMatcher matcher;
+    private final TopHitsCollector page;
     private final Predicate<byte[]> skipped;
 
     /** For the sequence of an entry with several keys, the hash of the key at which it counts. */
@@ -48,9 +48,9 @@ final class IndexSearch {
 
     /** @param skipped whether a key is left out */
     IndexSearch(
-            Criteria query,
+            ParsedQuery query,
             FieldIndexes.Choice choice,
-            Matcher matcher,
+            QueryMatcher matcher,
             SearchBudget budget,
             Predicate<byte[]> skipped) {
         this.skipped = skipped;
@@ -59,21 +59,21 @@ final class IndexSearch {
         this.range = choice.range();
         this.budget = budget;
         this.matcher = matcher;
-        this.page = new FirstHits(query);
+        this.page = new TopHitsCollector(query);
     }
 
-    Hits run(View view, Detour detour) throws IOException {
+    Hits run(ReadView view, IndexWorkBudget workBudget) throws IOException {
         boolean ordered = !query.sortFields().isEmpty();
         byte[] after = query.isCounting() ? null : SearchPosition.keyOf(query.after());
-        try (IndexWalk walk = new IndexWalk(view, index, detour)) {
+        try (FieldIndexCursor walk = new FieldIndexCursor(view, index, workBudget)) {
             byte[] end = IndexKeys.endOfOdd();
             boolean odd = walk.seek(ordered ? FIRST_ODD : from(FIRST_ODD, after), end);
             inOrder = range.sorted() && !odd && !query.isCounting();
             if (after != null && ordered) {
                 after = inOrder ? SearchPosition.joined(range.beginning(), after) : null;
             }
-            if (visit(walk, odd, end, false, detour)) {
-                visit(walk, walk.seek(from(range.from(), after), range.to()), range.to(), after == null, detour);
+            if (visit(walk, odd, end, false, workBudget)) {
+                visit(walk, walk.seek(from(range.from(), after), range.to()), range.to(), after == null, workBudget);
             }
         }
         return query.isCounting() ? budget.counted(count, index.name()) : page.hits(budget.examined(), index.name());
@@ -91,23 +91,25 @@ final class IndexSearch {
      *
      * @param whole whether the walk began at the first key of the range
      */
-    private boolean visit(IndexWalk walk, boolean atEntry, byte[] to, boolean whole, Detour detour) throws IOException {
+    private boolean visit(FieldIndexCursor walk, boolean atEntry, byte[] to, boolean whole, IndexWorkBudget workBudget)
+            throws IOException {
         for (boolean there = atEntry; there; there = walk.next(to)) {
             Integer hash = walk.isOneOfSeveral() ? remembered.get(walk.sequence()) : null;
             if (hash != null && hash != Arrays.hashCode(walk.indexKey())) {
-                detour.add(1);
-            } else if (!visit(walk, hash == null, whole, detour)) {
+                workBudget.add(1);
+            } else if (!visit(walk, hash == null, whole, workBudget)) {
                 return false;
             }
         }
         return true;
     }
 
-    private boolean visit(IndexWalk walk, boolean unknown, boolean whole, Detour detour) throws IOException {
+    private boolean visit(FieldIndexCursor walk, boolean unknown, boolean whole, IndexWorkBudget workBudget)
+            throws IOException {
         Revision found = walk.read();
         byte[] value = found.value();
         if (value == null || skipped.test(found.key())) {
-            detour.add(1);
+            workBudget.add(1);
             return true;
         }
         boolean several = walk.isOneOfSeveral();
@@ -130,10 +132,10 @@ final class IndexSearch {
         if (first || (unknown && here)) {
             budget.examine(value.length);
             if (!vouched) {
-                matcher.survey(found.key(), value, place != null);
+                matcher.recordGaps(found.key(), value, place != null);
             }
         } else {
-            detour.add(SearchBudget.workOfEntry(value.length));
+            workBudget.add(SearchBudget.workOfEntry(value.length));
         }
         return place == null || !here || take(found, place, walk.indexKey());
     }

@@ -2,8 +2,8 @@ package io.blockdb.db.search;
 
 import io.blockdb.db.Hits;
 import io.blockdb.db.SearchLimitException;
-import io.blockdb.db.find.Criteria;
 import io.blockdb.db.find.IndexRange;
+import io.blockdb.db.find.ParsedQuery;
 import io.blockdb.db.find.SortField;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -21,7 +21,7 @@ final class SearchBudget {
     /** The work of reading an entry of the table, without its value. */
     static final int WORK_OF_KEY = 8;
 
-    private final Criteria query;
+    private final ParsedQuery query;
     private final Runnable goingOn;
     private boolean indexed;
     private boolean ended;
@@ -29,7 +29,7 @@ final class SearchBudget {
     private long workUntilCall;
 
     /** @param goingOn called regularly; an exception ends the search */
-    SearchBudget(Criteria query, Runnable goingOn) {
+    SearchBudget(ParsedQuery query, Runnable goingOn) {
         this.query = query;
         this.goingOn = goingOn;
     }
@@ -48,7 +48,8 @@ final class SearchBudget {
     /** Counts an entry that was read. */
     void examine(int valueLength) {
         if (examined == query.scanMax()) {
-            List<SortField> fields = indexed ? List.of() : IndexRange.helpful(query.ranges(), query.sortFields());
+            List<SortField> fields =
+                    indexed ? List.of() : IndexRange.suggestedFields(query.ranges(), query.sortFields());
             throw new SearchLimitException("the search stopped at its limit of " + examined + " entries of table "
                     + query.table() + ": "
                     + (fields.isEmpty()

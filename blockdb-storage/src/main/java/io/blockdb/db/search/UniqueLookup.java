@@ -4,7 +4,7 @@ import io.blockdb.base.LedgerPoint;
 import io.blockdb.base.TableName;
 import io.blockdb.db.rules.UniqueIndexes;
 import io.blockdb.db.rules.UniqueIndexes.Claimant;
-import io.blockdb.db.rules.UniqueIndexes.Unique;
+import io.blockdb.db.rules.UniqueIndexes.UniqueIndex;
 import io.blockdb.db.state.LedgerState;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class UniqueLookup implements UniqueIndexes {
     private final LedgerState state;
     private final FieldIndexes indexes;
-    private Map<TableName, List<Unique>> byTable = Map.of();
+    private Map<TableName, List<UniqueIndex>> byTable = Map.of();
 
     /** The entries of {@code _indexes} below this sequence are in {@link #byTable}. */
     private long known = -1;
@@ -39,13 +39,13 @@ public final class UniqueLookup implements UniqueIndexes {
     }
 
     @Override
-    public List<Unique> of(TableName table) throws IOException {
+    public List<UniqueIndex> of(TableName table) throws IOException {
         if (state.index().newestDeclaration() >= known) {
-            Map<TableName, List<Unique>> found = new HashMap<>();
+            Map<TableName, List<UniqueIndex>> found = new HashMap<>();
             FieldIndexes.declarations(state, applied()).forEach((sequence, entry) -> {
                 if (entry.unique()) {
                     found.computeIfAbsent(entry.table(), unused -> new ArrayList<>())
-                            .add(new Unique(entry, sequence));
+                            .add(new UniqueIndex(entry, sequence));
                 }
             });
             byTable = found;
@@ -55,7 +55,7 @@ public final class UniqueLookup implements UniqueIndexes {
     }
 
     @Override
-    public @Nullable Claimant newest(Unique unique, byte[] claim, long before) throws IOException {
+    public @Nullable Claimant newest(UniqueIndex unique, byte[] claim, long before) throws IOException {
         boolean repaired = false;
         for (; ; ) {
             state.checkWritable(); // Closing the database does not wait for a whole rebuild.

@@ -23,7 +23,7 @@ import java.util.List;
 public final class AnchorEvidence implements SignedEvidence {
     private final FileSystem fileSystem;
     private final DataDirectory directory;
-    private final SignedMemory memory;
+    private final LocalAnchor memory;
     private final KeyFiles files;
     private final List<String> notes;
 
@@ -31,7 +31,7 @@ public final class AnchorEvidence implements SignedEvidence {
     public AnchorEvidence(DataDirectory directory, Options options, List<String> notes) {
         this.fileSystem = options.environment().fileSystem();
         this.directory = directory;
-        this.memory = SignedMemory.of(directory, options);
+        this.memory = LocalAnchor.of(directory, options);
         this.files = KeyFiles.of(directory, options);
         this.notes = notes;
     }
@@ -48,7 +48,7 @@ public final class AnchorEvidence implements SignedEvidence {
             notes.add("keys/ANCHOR cannot be read or belongs to another ledger, and was not used.");
             return 0;
         }
-        String problem = Signatures.failure(signed, files.verifierKeys(signed.origin()));
+        String problem = CheckpointSignatures.failure(signed, files.verifierKeys(signed.origin()));
         if (problem != null) {
             notes.add("The newest signed checkpoint in keys/ANCHOR was not used as evidence of the ledger's end: "
                     + problem + ".");

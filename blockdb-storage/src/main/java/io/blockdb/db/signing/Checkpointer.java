@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  * Signs checkpoints of an open database.
  *
  * <ol>
- * <li>Read the newest signed checkpoint from the anchor ({@link SignedMemory}). If the ledger is shorter than that, or
+ * <li>Read the newest signed checkpoint from the anchor ({@link LocalAnchor}). If the ledger is shorter than that, or
  *   has another root there, its history is another one, and nothing is signed.
- * <li>Choose a key ({@link KeyChoice}).
+ * <li>Choose a key ({@link SigningKeySelector}).
  * <li>Sync the part of the ledger to be signed.
- * <li>Read the blocks since the newest signature back from the disk and recompute their hashes ({@link ReadBack}). This
+ * <li>Read the blocks since the newest signature back from the disk and recompute their hashes ({@link ReadBackVerifier}). This
  *   happens in slices, so that other callers wait for one slice at most.
  * <li>Wait for the {@link Replication} to agree. In a cluster, a majority of the members must have the same root.
  * <li>Sign the tree, write the anchor, and only then return the checkpoint. Each tree size is signed once.
@@ -43,24 +43,24 @@ final class Checkpointer {
     private final Options options;
     private final @Nullable Replication replication;
     private final KeyFiles files;
-    private final SignedMemory memory;
+    private final LocalAnchor memory;
     private final SigningLock lock;
 
     /** Whether the anchor was read. Guarded by {@link #lock}. */
     private boolean remembered;
 
     /** Guarded by {@link #lock}; null until the first signature. */
-    private @Nullable ReadBack readBack;
+    private @Nullable ReadBackVerifier readBack;
 
     /** The newest signed checkpoint, once the anchor was read. */
-    private volatile @Nullable Signed newest;
+    private volatile @Nullable SignedCheckpoint newest;
 
     /**
      * A checkpoint that was signed and recorded in the anchor.
      *
      * @param entries number of entries in its blocks
      */
-    record Signed(Checkpoint checkpoint, long entries) {
+    record SignedCheckpoint(Checkpoint checkpoint, long entries) {
         boolean covers(LedgerPoint end) {
             return checkpoint.treeSize() >= end.blocks();
         }
@@ -74,7 +74,7 @@ final class Checkpointer {
         this.replication = replication;
         this.files = KeyFiles.of(directory, options);
         this.lock = new SigningLock(files.signers());
-        this.memory = SignedMemory.of(directory, options);
+        this.memory = LocalAnchor.of(directory, options);
     }
 
     /** The private keys. */
@@ -105,8 +105,8 @@ final class Checkpointer {
      * @throws CannotSignException if it is unknown what was signed, or if it belongs to another history
      */
     @Nullable
-    Signed newest() throws IOException {
-        Signed known = newest;
+    SignedCheckpoint newest() throws IOException {
+        SignedCheckpoint known = newest;
         if (known != null && newestSize() == known.checkpoint().treeSize()) {
             return known;
         }
@@ -127,7 +127,7 @@ final class Checkpointer {
 
     /** Size of the newest signed tree according to the anchor, without checking it; 0 if none was signed. */
     long newestSize() throws IOException {
-        Signed known = newest;
+        SignedCheckpoint known = newest;
         if (known != null && !options.readOnly()) {
             return known.checkpoint().treeSize();
         }
@@ -140,7 +140,7 @@ final class Checkpointer {
     }
 
     /** Reads the anchor once and compares it with the ledger. */
-    private @Nullable Signed remembered(LedgerKeys keys) throws IOException {
+    private @Nullable SignedCheckpoint remembered(LedgerKeys keys) throws IOException {
         if (!remembered) {
             Checkpoint found = memory.newest(keys);
             if (found != null) {
@@ -151,7 +151,8 @@ final class Checkpointer {
             }
             newest = found == null
                     ? null
-                    : new Signed(found, ledger.pointAt(found.treeSize()).entries());
+                    : new SignedCheckpoint(
+                            found, ledger.pointAt(found.treeSize()).entries());
             remembered = true;
         }
         return newest;
@@ -186,7 +187,7 @@ final class Checkpointer {
     Checkpoint checkpoint() throws IOException {
         LedgerPoint end = requireHead();
         for (; ; ) {
-            Signed done = step(end);
+            SignedCheckpoint done = step(end);
             if (done != null) {
                 return done.checkpoint();
             }
@@ -246,10 +247,11 @@ final class Checkpointer {
             if (needsAnchorOfOthers()) {
                 memory.remember(signed);
             }
-            Signed known = remembered(keys);
+            SignedCheckpoint known = remembered(keys);
             if (known == null || known.checkpoint().treeSize() < signed.treeSize()) {
                 memory.remember(signed);
-                newest = new Signed(signed, ledger.pointAt(signed.treeSize()).entries());
+                newest = new SignedCheckpoint(
+                        signed, ledger.pointAt(signed.treeSize()).entries());
             }
         } finally {
             lock.unlock();
@@ -280,7 +282,7 @@ final class Checkpointer {
     }
 
     private Checkpoint confirm(Checkpoint known, Checkpoint tree, StateConfirmation confirmation) throws IOException {
-        KeyChoice.Chosen chosen = KeyChoice.choose(files, keys(), known);
+        SigningKeySelector.SelectedKey chosen = SigningKeySelector.choose(files, keys(), known);
         return Checkpoint.sign(chosen.key().key(), tree.treeSize(), tree.root(), confirmation, chosen.holder());
     }
 
@@ -288,7 +290,7 @@ final class Checkpointer {
     Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
         requireExtends(tree);
         Checkpoint known = covering(tree.treeSize());
-        KeyChoice.Chosen chosen = KeyChoice.choose(files, keysToSign(), known);
+        SigningKeySelector.SelectedKey chosen = SigningKeySelector.choose(files, keysToSign(), known);
         return tree.seal(contents, chosen.key().key(), chosen.holder());
     }
 
@@ -300,7 +302,7 @@ final class Checkpointer {
 
     private Checkpoint covering(long blocks) throws IOException {
         LedgerPoint end = ledger.pointAt(blocks);
-        Signed signed;
+        SignedCheckpoint signed;
         do {
             signed = step(end);
         } while (signed == null);
@@ -311,7 +313,7 @@ final class Checkpointer {
     private Checkpoint signAgain(Checkpoint known, long blocks, Hash root) throws IOException {
         lock.lockForRequest();
         try {
-            return KeyChoice.choose(files, keysToSign(), known).sign(blocks, root);
+            return SigningKeySelector.choose(files, keysToSign(), known).sign(blocks, root);
         } finally {
             lock.unlock();
         }
@@ -360,7 +362,7 @@ final class Checkpointer {
         return head;
     }
 
-    private static boolean covers(@Nullable Signed signed, LedgerPoint end) {
+    private static boolean covers(@Nullable SignedCheckpoint signed, LedgerPoint end) {
         return signed != null && signed.covers(end);
     }
 
@@ -368,22 +370,23 @@ final class Checkpointer {
      * Reads back a slice of the blocks before a point. After the last slice signs and returns a checkpoint; else
      * returns null.
      */
-    private @Nullable Signed step(LedgerPoint end) throws IOException {
+    private @Nullable SignedCheckpoint step(LedgerPoint end) throws IOException {
         lock.lockForRequest();
         try {
             LedgerKeys keys = keys();
-            Signed before = remembered(keys);
+            SignedCheckpoint before = remembered(keys);
             if (before != null && before.covers(end)) {
                 return before;
             }
             if (!files.signers().isEmpty()) {
                 keys = keysToSign();
             }
-            KeyChoice.Chosen chosen = KeyChoice.choose(files, keys, before == null ? null : before.checkpoint());
+            SigningKeySelector.SelectedKey chosen =
+                    SigningKeySelector.choose(files, keys, before == null ? null : before.checkpoint());
             if (ledger.syncedBlocks() < end.blocks()) {
                 open.sync();
             }
-            ReadBack checked = readBackBehind(before);
+            ReadBackVerifier checked = readBackBehind(before);
             if (!checked.advance(end.blocks(), SLICE_BYTES)) {
                 return null;
             }
@@ -393,7 +396,7 @@ final class Checkpointer {
             }
             Checkpoint signed = chosen.sign(checked.blocks(), root);
             memory.remember(signed);
-            Signed done = new Signed(signed, checked.entries());
+            SignedCheckpoint done = new SignedCheckpoint(signed, checked.entries());
             newest = done;
             return done;
         } finally {
@@ -401,13 +404,13 @@ final class Checkpointer {
         }
     }
 
-    private ReadBack readBackBehind(@Nullable Signed before) throws IOException {
-        ReadBack current = readBack;
+    private ReadBackVerifier readBackBehind(@Nullable SignedCheckpoint before) throws IOException {
+        ReadBackVerifier current = readBack;
         if (current == null) {
             long size = before == null ? 0 : before.checkpoint().treeSize();
             Hash root =
                     before == null ? MerkleTree.EMPTY_ROOT : before.checkpoint().root();
-            current = ReadBack.behind(ledger, open.erasedValues(), size, root);
+            current = ReadBackVerifier.behind(ledger, open.erasedValues(), size, root);
             readBack = current;
         }
         return current;

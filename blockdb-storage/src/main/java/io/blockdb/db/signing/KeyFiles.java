@@ -46,8 +46,8 @@ public final class KeyFiles {
     private final FileSystem fileSystem;
     private final Path directory;
     private volatile @Nullable Path given;
-    private final @Nullable OutsideKey signer;
-    private final @Nullable OutsideKey previous;
+    private final @Nullable ExternalSigner signer;
+    private final @Nullable ExternalSigner previous;
 
     private KeyFiles(Path directory, Options options) {
         this.fileSystem = options.environment().fileSystem();
@@ -57,8 +57,8 @@ public final class KeyFiles {
         this.previous = outside(options.previousSigner(), options);
     }
 
-    private static @Nullable OutsideKey outside(@Nullable KeyHolder holder, Options options) {
-        return holder == null || options.readOnly() ? null : new OutsideKey(holder);
+    private static @Nullable ExternalSigner outside(@Nullable KeyHolder holder, Options options) {
+        return holder == null || options.readOnly() ? null : new ExternalSigner(holder);
     }
 
     public static KeyFiles of(DataDirectory directory, Options options) {
@@ -92,29 +92,29 @@ public final class KeyFiles {
 
     /** The configured signer, or null. */
     @Nullable
-    OutsideKey signer() {
+    ExternalSigner signer() {
         return signer;
     }
 
     /** The signer and the previous signer, as far as they are configured. */
-    List<OutsideKey> signers() {
+    List<ExternalSigner> signers() {
         return Stream.of(signer, previous).filter(Objects::nonNull).toList();
     }
 
     /** Asks the signers for their public keys, unless they have told them. */
     void learn() {
-        signers().forEach(OutsideKey::learn);
+        signers().forEach(ExternalSigner::learn);
     }
 
     /** The signer that is known to have a key, or null. Calls none. */
     @Nullable
-    OutsideKey outsideWith(VerifierKey key) {
+    ExternalSigner outsideWith(VerifierKey key) {
         return signers().stream().filter(each -> each.has(key)).findFirst().orElse(null);
     }
 
     /** @throws CannotSignException if the last call of a signer failed */
     void requireSignersWorking() throws CannotSignException {
-        for (OutsideKey each : signers()) {
+        for (ExternalSigner each : signers()) {
             each.requireWorking();
         }
     }
@@ -129,7 +129,7 @@ public final class KeyFiles {
     }
 
     /** Renames the file of a key, so that it is not used. Returns whether there was one. */
-    public boolean putAside(String keyId) throws IOException {
+    public boolean archive(String keyId) throws IOException {
         if (!has(keyId)) {
             return false;
         }
@@ -139,7 +139,7 @@ public final class KeyFiles {
     }
 
     /** Generates a new key. */
-    public static SigningKey draw(Environment.Randomness randomness) {
+    public static SigningKey generate(Environment.Randomness randomness) {
         byte[] seed = new byte[SigningKey.SEED_LENGTH];
         randomness.fill(seed);
         return SigningKey.of(seed);

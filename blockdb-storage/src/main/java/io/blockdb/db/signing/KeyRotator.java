@@ -35,13 +35,18 @@ import java.util.List;
  */
 final class KeyRotator {
     private final OpenLedger open;
-    private final SystemWrites writes;
+    private final SystemTableWriter writes;
     private final Checkpointer checkpointer;
-    private final Receipts receipts;
+    private final ReceiptFactory receipts;
     private final Environment environment;
     private final String node;
 
-    KeyRotator(OpenLedger open, SystemWrites writes, Checkpointer checkpointer, Receipts receipts, Options options) {
+    KeyRotator(
+            OpenLedger open,
+            SystemTableWriter writes,
+            Checkpointer checkpointer,
+            ReceiptFactory receipts,
+            Options options) {
         this.open = open;
         this.receipts = receipts;
         this.writes = writes;
@@ -53,16 +58,16 @@ final class KeyRotator {
     /** As {@code BlockDb.rotateKey}. */
     KeyRotation rotate() throws IOException {
         open.checkWritable();
-        OutsideKey signer = checkpointer.files().signer();
+        ExternalSigner signer = checkpointer.files().signer();
         if (signer != null) {
             byte[] unused = signer.newest(); // It may have a new key. An interrupted rotation also needs it working.
         }
         LedgerKeys keys = checkpointer.keysToSign();
-        Checkpointer.Signed newest = checkpointer.newest();
+        Checkpointer.SignedCheckpoint newest = checkpointer.newest();
         Checkpoint before = newest == null ? null : newest.checkpoint();
-        KeyChoice.Chosen old = KeyChoice.chooseOlder(checkpointer.files(), keys, before);
+        SigningKeySelector.SelectedKey old = SigningKeySelector.chooseOlder(checkpointer.files(), keys, before);
         KeyHolder.test(old.holder(), old.key().key().publicKey());
-        List<LedgerKey> atHand = atHand(keys);
+        List<LedgerKey> atHand = availableKeys(keys);
         // With more than one key, a rotation was interrupted after its second step.
         LedgerKey added = atHand.size() > 1 ? atHand.get(atHand.size() - 1) : add(keys);
         Checkpoint cover = before;
@@ -71,8 +76,9 @@ final class KeyRotator {
         }
         List<LedgerKey> older = new ArrayList<>(checkpointer.keys().all());
         older.removeIf(key -> key.sequence() >= added.sequence());
-        boolean signedByOlder =
-                Signatures.problem(cover, older.stream().map(LedgerKey::key).toList()) == null;
+        boolean signedByOlder = CheckpointSignatures.problem(
+                        cover, older.stream().map(LedgerKey::key).toList())
+                == null;
         List<LedgerKey> retired = checkpointer.keys().active().stream()
                 .filter(key -> key.sequence() < added.sequence())
                 .toList();
@@ -92,7 +98,7 @@ final class KeyRotator {
         try {
             checkpointer.checkpoint();
         } catch (CannotSignException e) {
-            OutsideKey signer = checkpointer.files().signer();
+            ExternalSigner signer = checkpointer.files().signer();
             if (signer == null || signer.failure() == null) {
                 throw e;
             }
@@ -100,7 +106,7 @@ final class KeyRotator {
     }
 
     /** The active keys of this node whose private side is there. */
-    private List<LedgerKey> atHand(LedgerKeys keys) throws IOException {
+    private List<LedgerKey> availableKeys(LedgerKeys keys) throws IOException {
         SigningKey given = checkpointer.files().readGiven();
         String givenId = given == null ? "" : given.verifierKey(keys.origin()).keyId();
         List<LedgerKey> found = new ArrayList<>();
@@ -119,7 +125,7 @@ final class KeyRotator {
     long addNodeKey() throws IOException {
         open.checkWritable();
         LedgerKeys keys = checkpointer.keysToSign();
-        List<LedgerKey> atHand = atHand(keys);
+        List<LedgerKey> atHand = availableKeys(keys);
         LedgerKey own;
         if (atHand.isEmpty()) {
             checkpointer.files().requireSignersWorking(); // A key that cannot be reached is not lost.
@@ -142,7 +148,7 @@ final class KeyRotator {
         } else {
             own = atHand.get(0);
         }
-        Checkpointer.Signed newest = checkpointer.newest();
+        Checkpointer.SignedCheckpoint newest = checkpointer.newest();
         return keys.maySign(own, newest == null ? 0 : newest.checkpoint().treeSize()) ? -1 : own.height();
     }
 
@@ -163,7 +169,7 @@ final class KeyRotator {
     /** As {@code BlockDb.replaceLostKey}. */
     KeyRotation replaceLost() throws IOException {
         open.checkWritable();
-        OutsideKey signer = checkpointer.files().signer();
+        ExternalSigner signer = checkpointer.files().signer();
         if (signer != null) {
             byte[] unused = signer.newest(); // It may have a new key, or have lost one.
         }
@@ -191,7 +197,7 @@ final class KeyRotator {
      * @throws IllegalArgumentException if it is, and a key can sign, so that nothing is lost
      */
     private boolean knowsWhatWasSigned(LedgerKeys keys) throws IOException {
-        Checkpointer.Signed newest;
+        Checkpointer.SignedCheckpoint newest;
         try {
             newest = checkpointer.newest();
         } catch (CannotSignException e) {
@@ -200,7 +206,8 @@ final class KeyRotator {
         }
         LedgerKey there;
         try {
-            there = KeyChoice.chooseOlder(checkpointer.files(), keys, newest == null ? null : newest.checkpoint())
+            there = SigningKeySelector.chooseOlder(
+                            checkpointer.files(), keys, newest == null ? null : newest.checkpoint())
                     .key();
         } catch (CannotSignException e) {
             return true;
@@ -224,7 +231,7 @@ final class KeyRotator {
     private VerifierKey newKey(LedgerKeys keys) throws IOException {
         KeyFiles files = checkpointer.files();
         Origin origin = keys.origin();
-        OutsideKey signer = files.signer();
+        ExternalSigner signer = files.signer();
         if (signer != null) {
             return newKeyOf(signer, keys);
         }
@@ -237,7 +244,7 @@ final class KeyRotator {
             return left.verifierKey(origin);
         }
         for (; ; ) {
-            SigningKey drawn = KeyFiles.draw(environment.randomness());
+            SigningKey drawn = KeyFiles.generate(environment.randomness());
             VerifierKey key = drawn.verifierKey(origin);
             if (keys.find(key.keyId()) == null && !files.has(key.keyId())) {
                 files.write(key.keyId(), drawn);
@@ -246,14 +253,14 @@ final class KeyRotator {
         }
     }
 
-    private static VerifierKey newKeyOf(OutsideKey signer, LedgerKeys keys) throws IOException {
+    private static VerifierKey newKeyOf(ExternalSigner signer, LedgerKeys keys) throws IOException {
         VerifierKey key = VerifierKey.of(keys.origin(), signer.newest());
         LedgerKey known = keys.find(key.keyId());
         if (known == null) {
             return key;
         }
         if (!keys.active().contains(known)) {
-            throw KeyChoice.taken(signer, known);
+            throw SigningKeySelector.taken(signer, known);
         }
         throw new CannotSignException("the signer " + signer + " has no newer key than " + key.keyId()
                 + ", which the ledger has already. Rotate the key in Vault first. To move to another signer or to a"

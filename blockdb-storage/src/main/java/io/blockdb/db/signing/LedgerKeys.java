@@ -175,7 +175,7 @@ final class LedgerKeys {
     /** What is wrong with the signature of a checkpoint, or null if a key of this ledger signed it. */
     @Nullable
     String problemOf(Checkpoint checkpoint) {
-        return Signatures.problem(checkpoint, verifierKeys());
+        return CheckpointSignatures.problem(checkpoint, verifierKeys());
     }
 
     /**

@@ -18,9 +18,9 @@ final class SigningLock {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Semaphore places = new Semaphore(WAITING_MAX);
-    private final List<OutsideKey> signers;
+    private final List<ExternalSigner> signers;
 
-    SigningLock(List<OutsideKey> signers) {
+    SigningLock(List<ExternalSigner> signers) {
         this.signers = signers;
     }
 
@@ -49,7 +49,7 @@ final class SigningLock {
     }
 
     private boolean isCalling() {
-        return signers.stream().anyMatch(OutsideKey::isCalled);
+        return signers.stream().anyMatch(ExternalSigner::isCalled);
     }
 
     private void waitInPlace() throws CannotSignException {

@@ -7,7 +7,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.io.FileSystem;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerBlock;
-import io.blockdb.ledger.LedgerSurvey;
+import io.blockdb.ledger.LedgerFileStats;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ final class DiskUseReader {
 
     /** @param nowMicros in microseconds since the Unix epoch */
     DiskUse read(long indexBytes, long nowMicros) throws IOException {
-        LedgerSurvey survey = state.ledger().survey();
+        LedgerFileStats survey = state.ledger().fileStats();
         long ledger = survey.bytes();
         long tree = bytesIn(directory.tree());
         long values = -1;
@@ -59,7 +59,7 @@ final class DiskUseReader {
         long perDay = 0;
         try {
             values = Math.round(ledger * valueShare(survey, ledger));
-            LedgerSurvey.Growth growth = steadyGrowth(survey, nowMicros);
+            LedgerFileStats.Growth growth = steadyGrowth(survey, nowMicros);
             if (growth != null) {
                 since = growth.sinceMicros();
                 double withIndex = (double) (ledger + indexBytes + tree) / ledger;
@@ -86,10 +86,10 @@ final class DiskUseReader {
      * The recent growth of the ledger. Null if there is no steady rate: the ledger is younger than a day, or a single
      * import filled it.
      */
-    private LedgerSurvey.@Nullable Growth steadyGrowth(LedgerSurvey survey, long nowMicros) throws IOException {
+    private LedgerFileStats.@Nullable Growth steadyGrowth(LedgerFileStats survey, long nowMicros) throws IOException {
         for (int days : DAYS) {
             long begin = nowMicros - days * MICROS_PER_DAY;
-            LedgerSurvey.Growth growth = survey.growthSince(begin);
+            LedgerFileStats.Growth growth = survey.growthSince(begin);
             if (growth == null || nowMicros - growth.sinceMicros() < MICROS_PER_DAY) {
                 return null;
             }
@@ -121,7 +121,7 @@ final class DiskUseReader {
         return high;
     }
 
-    private double valueShare(LedgerSurvey survey, long ledgerBytes) throws IOException {
+    private double valueShare(LedgerFileStats survey, long ledgerBytes) throws IOException {
         ValueShare known = share;
         if (known.ledgerBytes() == 0 || ledgerBytes - known.ledgerBytes() > known.ledgerBytes() / 16) {
             known = new ValueShare(ledgerBytes, survey.valueShare());

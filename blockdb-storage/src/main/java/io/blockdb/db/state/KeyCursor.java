@@ -5,11 +5,11 @@ import io.blockdb.base.KeyBytes;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Revision;
-import io.blockdb.db.index.DeadRun;
-import io.blockdb.db.index.Index;
+import io.blockdb.db.index.DeadKeySkipper;
 import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.ledger.ValueBatch;
-import io.blockdb.ledger.ValuePlace;
+import io.blockdb.ledger.ValueLocation;
 import io.blockdb.memtable.Memtable;
 import java.io.Closeable;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the keys of a table that a {@link View} sees. {@code Cursor} has the contract.
+ * Iterates over the keys of a table that a {@link ReadView} sees. {@code Cursor} has the contract.
  *
  * <p>Threading: one thread at a time.
  */
@@ -27,9 +27,9 @@ public final class KeyCursor implements Closeable {
     /** After this many revisions of a key, the cursor seeks instead of stepping. */
     private static final int REVISIONS_WALKED_MAX = 8;
 
-    private final View view;
+    private final ReadView view;
     private final EntryCursor entries;
-    private final Index index;
+    private final LsmIndex index;
     private final Memtable newestCovered;
     private final TableName table;
     private final KeyRange range;
@@ -50,7 +50,7 @@ public final class KeyCursor implements Closeable {
     private @Nullable IndexValue value;
 
     /** The skipped keys. Most cursors meet none. */
-    private @Nullable DeadRun run;
+    private @Nullable DeadKeySkipper run;
 
     /** Whether the value of the current key was read. */
     private boolean valueRead;
@@ -59,15 +59,15 @@ public final class KeyCursor implements Closeable {
     private long valuesBefore;
 
     /** Null until a scan reads values from the ledger. */
-    private @Nullable ValuesAhead ahead;
+    private @Nullable ValuePrefetcher ahead;
 
     /**
      * @param newestCovered the newest memtable that {@code entries} covers, or an older one
      * @param work counts each key on the way forward; an exception that it throws ends the move
      */
     public KeyCursor(
-            View view,
-            Index index,
+            ReadView view,
+            LsmIndex index,
             Memtable newestCovered,
             EntryCursor entries,
             TableName table,
@@ -203,7 +203,7 @@ public final class KeyCursor implements Closeable {
                     entriesAtKey = true;
                     return take(candidate, entries.sequence(), found);
                 }
-                DeadRun passed = run(true);
+                DeadKeySkipper passed = run(true);
                 byte[] bound = changedLater ? null : passed.add(candidate, entries.sequence(), found.expiredAt());
                 there = bound == null ? pass(candidate) : passed.seek(entries, bound);
             }
@@ -229,7 +229,7 @@ public final class KeyCursor implements Closeable {
         try {
             while (there && beginsAtOrBefore(entries.keyArray(), entries.keyOffset(), entries.keyLength())) {
                 byte[] candidate = currentKey();
-                Shown shown = passBackward(candidate);
+                VisibleRevision shown = passBackward(candidate);
                 there = entries.valid();
                 if (shown.changedLater()) {
                     endRun(candidate);
@@ -243,7 +243,7 @@ public final class KeyCursor implements Closeable {
                     entriesBefore = true;
                     return take(candidate, shown.sequence(), found);
                 }
-                DeadRun passed = run(false);
+                DeadKeySkipper passed = run(false);
                 byte[] bound = shown.changedLater() ? null : passed.add(candidate, shown.sequence(), found.expiredAt());
                 there = bound == null ? there : passed.seek(entries, bound);
             }
@@ -260,17 +260,17 @@ public final class KeyCursor implements Closeable {
      * @param value null if the view sees no revision
      * @param changedLater whether the key has newer revisions
      */
-    private record Shown(@Nullable IndexValue value, long sequence, boolean changedLater) {}
+    private record VisibleRevision(@Nullable IndexValue value, long sequence, boolean changedLater) {}
 
     /** Moves the entries from the oldest revision of a key to the entry before the key. */
-    private Shown passBackward(byte[] passed) throws IOException {
+    private VisibleRevision passBackward(byte[] passed) throws IOException {
         IndexValue found = null;
         long foundSequence = -1;
         boolean changedLater = false;
         int steps = 0;
         do {
             if (steps++ == REVISIONS_WALKED_MAX) {
-                Shown shown = changedLater ? new Shown(found, foundSequence, true) : newest(passed);
+                VisibleRevision shown = changedLater ? new VisibleRevision(found, foundSequence, true) : newest(passed);
                 entries.seekBefore(passed, Long.MAX_VALUE);
                 return shown;
             }
@@ -280,17 +280,17 @@ public final class KeyCursor implements Closeable {
                 foundSequence = entries.sequence();
             }
         } while (entries.previous() && isAt(passed));
-        return new Shown(found, foundSequence, changedLater);
+        return new VisibleRevision(found, foundSequence, changedLater);
     }
 
     /** Seeks the newest revision that the view sees. The key must have one. */
-    private Shown newest(byte[] sought) throws IOException {
+    private VisibleRevision newest(byte[] sought) throws IOException {
         entries.seek(sought, Long.MAX_VALUE);
         boolean changedLater = entries.sequence() >= view.entries();
         if (changedLater) {
             entries.seek(sought, view.entries() - 1);
         }
-        return new Shown(copyOfValue(), entries.sequence(), changedLater);
+        return new VisibleRevision(copyOfValue(), entries.sequence(), changedLater);
     }
 
     /** A copy of the current index value, which stays valid when the entries move on. */
@@ -300,10 +300,10 @@ public final class KeyCursor implements Closeable {
         return IndexValue.decode(copy, 0, copy.length);
     }
 
-    private DeadRun run(boolean forward) {
-        DeadRun current = run;
+    private DeadKeySkipper run(boolean forward) {
+        DeadKeySkipper current = run;
         if (current == null || current.isForward() != forward) {
-            current = new DeadRun(index, newestCovered, view.entries(), view.timeMicros(), table, forward);
+            current = new DeadKeySkipper(index, newestCovered, view.entries(), view.timeMicros(), table, forward);
             run = current;
         }
         return current;
@@ -383,7 +383,7 @@ public final class KeyCursor implements Closeable {
 
     public byte[] value() throws IOException {
         IndexValue found = current();
-        ValuePlace place = found.place();
+        ValueLocation place = found.place();
         if (place == null) {
             valueRead = true;
             return found.inlineValue();
@@ -394,7 +394,7 @@ public final class KeyCursor implements Closeable {
     }
 
     /** The current value if it is read together with the next ones, otherwise null. */
-    private byte @Nullable [] readAhead(ValuePlace place) throws IOException {
+    private byte @Nullable [] readAhead(ValueLocation place) throws IOException {
         boolean again = valueRead;
         valueRead = true;
         // A shorter scan would not win back the second cursor, and the values that it reads in vain.
@@ -402,7 +402,7 @@ public final class KeyCursor implements Closeable {
             return null;
         }
         if (ahead == null) {
-            ahead = new ValuesAhead(
+            ahead = new ValuePrefetcher(
                     view.ledger().valueBatch(), index.cursor(table), range.to(), view.entries(), view.timeMicros());
         }
         return ahead.value(Objects.requireNonNull(key), sequence, place);

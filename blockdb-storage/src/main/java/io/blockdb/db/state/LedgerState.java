@@ -8,16 +8,16 @@ import io.blockdb.base.Position;
 import io.blockdb.db.ReadOnlyException;
 import io.blockdb.db.Timings;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.Index;
+import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.index.OpenLedger;
-import io.blockdb.db.rules.Catalog;
 import io.blockdb.db.rules.OpenParts;
 import io.blockdb.db.rules.ScannedErasures;
+import io.blockdb.db.rules.TableCatalog;
 import io.blockdb.ledger.DiskFullException;
 import io.blockdb.ledger.ErasedValues;
 import io.blockdb.ledger.Ledger;
 import io.blockdb.ledger.LedgerCursor;
-import io.blockdb.ledger.NotBegunException;
+import io.blockdb.ledger.SegmentCreationException;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
@@ -32,14 +32,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LedgerState implements OpenLedger {
     private final Ledger ledger;
-    private final Index index;
-    private final Catalog catalog;
+    private final LsmIndex index;
+    private final TableCatalog catalog;
     private final OpenParts openParts;
     private final boolean readOnly;
     private final Timings timings;
     private final Lock commitLock;
 
-    private final Publication publication;
+    private final VisibilityTracker publication;
 
     /** Changed under {@link #commitLock}. */
     private volatile int level;
@@ -60,7 +60,7 @@ public final class LedgerState implements OpenLedger {
     private volatile Supplier<@Nullable String> provingProblem = () -> null;
 
     /** Null if the database is open for writing. */
-    private volatile @Nullable Following follower;
+    private volatile @Nullable Refresher follower;
 
     /** Work that may append a block. */
     @FunctionalInterface
@@ -70,7 +70,7 @@ public final class LedgerState implements OpenLedger {
 
     /** Moves a read-only database to the present. */
     @FunctionalInterface
-    public interface Following {
+    public interface Refresher {
         /** Returns whether there are new entries. */
         boolean refresh() throws IOException;
     }
@@ -81,8 +81,8 @@ public final class LedgerState implements OpenLedger {
      */
     public LedgerState(
             Ledger ledger,
-            Index index,
-            Catalog catalog,
+            LsmIndex index,
+            TableCatalog catalog,
             int level,
             @Nullable LedgerId ledgerId,
             boolean readOnly,
@@ -101,7 +101,7 @@ public final class LedgerState implements OpenLedger {
         LedgerPoint head = ledger.head();
         this.appliedPosition = head == null ? Position.NONE : head.position();
         this.syncedPosition = appliedPosition;
-        this.publication = new Publication(index, seen);
+        this.publication = new VisibilityTracker(index, seen);
         this.damage = damage;
     }
 
@@ -111,7 +111,7 @@ public final class LedgerState implements OpenLedger {
     }
 
     @Override
-    public Index index() {
+    public LsmIndex index() {
         return index;
     }
 
@@ -119,7 +119,7 @@ public final class LedgerState implements OpenLedger {
         return openParts;
     }
 
-    public Catalog catalog() {
+    public TableCatalog catalog() {
         return catalog;
     }
 
@@ -156,7 +156,7 @@ public final class LedgerState implements OpenLedger {
 
     /** Runs a change as the committer. Blocks and fails as {@code Engine.apply} does. */
     public <T> T change(Change<T> change) throws IOException {
-        index.room().await();
+        index.writeStalls().await();
         LedgerPoint before = null;
         commitLock.lock();
         try {
@@ -165,7 +165,7 @@ public final class LedgerState implements OpenLedger {
             return change.run();
         } catch (DiskFullException | ReadOnlyException e) {
             throw e;
-        } catch (NotBegunException e) {
+        } catch (SegmentCreationException e) {
             throw new ReadOnlyException(
                     "the database accepts no writes now; each write tries again: " + e.getMessage(), e);
         } catch (IOException e) {
@@ -245,12 +245,12 @@ public final class LedgerState implements OpenLedger {
         }
     }
 
-    public Publication publication() {
+    public VisibilityTracker publication() {
         return publication;
     }
 
     /** The end of what readers see. */
-    public Publication.Published published() {
+    public VisibilityTracker.PublishedState published() {
         return publication.published();
     }
 
@@ -260,13 +260,13 @@ public final class LedgerState implements OpenLedger {
     }
 
     /** Sets what moves a read-only database to the present. */
-    public void follow(Following writer) {
+    public void follow(Refresher writer) {
         follower = writer;
     }
 
     @Override
     public boolean refresh() throws IOException {
-        Following behind = follower;
+        Refresher behind = follower;
         return behind != null && behind.refresh();
     }
 
@@ -295,7 +295,7 @@ public final class LedgerState implements OpenLedger {
             return new ScannedErasures(ledger);
         }
         ErasedValues known = sequence -> index.erasures().any() && erasedBy(sequence, Long.MAX_VALUE) >= 0;
-        Following behind = follower;
+        Refresher behind = follower;
         return behind == null ? known : new FollowedErasures(behind, known);
     }
 
@@ -367,7 +367,7 @@ public final class LedgerState implements OpenLedger {
     }
 
     /** As {@code Engine.upkeepProblem}. */
-    public @Nullable String upkeepProblem() {
+    public @Nullable String maintenanceProblem() {
         IOException tree = readOnly ? null : ledger.tree().failure();
         String problem = index.problem();
         if (tree == null && problem == null) {
@@ -408,7 +408,7 @@ public final class LedgerState implements OpenLedger {
     }
 
     /** The erased values of a read-only database. Another process may have erased more than those that are known. */
-    private record FollowedErasures(Following follower, ErasedValues known) implements ErasedValues {
+    private record FollowedErasures(Refresher follower, ErasedValues known) implements ErasedValues {
         @Override
         public boolean isErased(long sequence) throws IOException {
             return known.isErased(sequence);

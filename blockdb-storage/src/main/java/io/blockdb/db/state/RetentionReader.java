@@ -6,9 +6,9 @@ import io.blockdb.db.KeyRange;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.Revision;
 import io.blockdb.db.format.SystemTables;
-import io.blockdb.db.index.LastBlock;
+import io.blockdb.db.index.LastBlockCache;
+import io.blockdb.db.rules.ErasureProtection;
 import io.blockdb.db.rules.HoldsTable;
-import io.blockdb.db.rules.Protection;
 import io.blockdb.db.rules.RetentionTable;
 import io.blockdb.ledger.LedgerBlock;
 import java.io.IOException;
@@ -23,15 +23,15 @@ public final class RetentionReader {
     private RetentionReader() {}
 
     /** As {@code Retention.rule}. */
-    public static RetentionRule rule(View view, TableName table) throws IOException {
+    public static RetentionRule rule(ReadView view, TableName table) throws IOException {
         return RetentionTable.parse(view.get(SystemTables.RETENTION, RetentionTable.key(table)));
     }
 
     /** As {@code Retention.holds}. */
-    public static List<Hold> holds(View view) throws IOException {
+    public static List<Hold> holds(ReadView view) throws IOException {
         List<Hold> holds = new ArrayList<>();
-        LastBlock blocks = new LastBlock(view.ledger());
-        for (Map.Entry<Long, HoldsTable.Entry> standing : standing(view).entrySet()) {
+        LastBlockCache blocks = new LastBlockCache(view.ledger());
+        for (Map.Entry<Long, HoldsTable.Entry> standing : activeHolds(view).entrySet()) {
             long sequence = standing.getKey();
             HoldsTable.Entry hold = standing.getValue();
             LedgerBlock block = blocks.of(sequence);
@@ -50,7 +50,7 @@ public final class RetentionReader {
     }
 
     /** The holds that stand, by their sequences, in the order of their names. */
-    private static Map<Long, HoldsTable.Entry> standing(View view) throws IOException {
+    private static Map<Long, HoldsTable.Entry> activeHolds(ReadView view) throws IOException {
         Map<Long, HoldsTable.Entry> holds = new LinkedHashMap<>();
         try (KeyCursor cursor = view.cursor(SystemTables.HOLDS, KeyRange.all())) {
             while (cursor.next()) {
@@ -64,12 +64,12 @@ public final class RetentionReader {
     }
 
     /** What protects the values of a table. */
-    public static Protection protection(View view, TableName table) throws IOException {
-        return new Protection(table, rule(view, table), standing(view).values());
+    public static ErasureProtection protection(ReadView view, TableName table) throws IOException {
+        return new ErasureProtection(table, rule(view, table), activeHolds(view).values());
     }
 
     /** Whether an entry at or after a sequence releases a hold of a table. Its name may be in use again. */
-    public static boolean isReleasedSince(View view, TableName table, long sequence) throws IOException {
+    public static boolean isReleasedSince(ReadView view, TableName table, long sequence) throws IOException {
         try (KeyCursor cursor = view.cursor(SystemTables.HOLDS, KeyRange.all())) {
             while (cursor.next()) {
                 for (Revision revision : cursor.sequence() < sequence

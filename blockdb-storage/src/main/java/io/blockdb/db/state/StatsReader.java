@@ -11,7 +11,7 @@ import io.blockdb.db.format.DataDirectory;
 import io.blockdb.db.index.IndexMaintenance;
 import io.blockdb.db.index.IndexState;
 import io.blockdb.ledger.Ledger;
-import io.blockdb.manifest.Version;
+import io.blockdb.manifest.IndexVersion;
 import io.blockdb.sstable.PageCache;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,14 +50,14 @@ public final class StatsReader {
         LedgerPoint head = ledger.head();
         LedgerId id = state.ledgerId();
         IndexState parts = state.index().state();
-        Version version = parts.tables().version();
+        IndexVersion version = parts.tables().version();
         List<Integer> perLevel = new ArrayList<>();
-        for (int level = 0; level < Version.LEVELS; level++) {
+        for (int level = 0; level < IndexVersion.LEVELS; level++) {
             perLevel.add(version.level(level).size());
         }
         long memtableEntries = parts.active().entryCount();
         long memtableBytes = parts.active().memoryBytes();
-        for (IndexState.Frozen frozen : parts.frozen()) {
+        for (IndexState.FrozenMemtable frozen : parts.frozen()) {
             memtableEntries += frozen.memtable().entryCount();
             memtableBytes += frozen.memtable().memoryBytes();
         }
@@ -76,7 +76,7 @@ public final class StatsReader {
                 signingProblem,
                 state.catalog().declared().size(),
                 use.ledger(),
-                ledger.survey().segments(),
+                ledger.fileStats().segments(),
                 version.totalBytes(),
                 perLevel,
                 1 + parts.frozen().size(),
@@ -85,8 +85,8 @@ public final class StatsReader {
                 maintenance == null ? 0 : maintenance.flushes(),
                 maintenance == null ? 0 : maintenance.compactions(),
                 maintenance == null ? 0 : maintenance.compactionDebt(version),
-                state.index().room().stalls(),
-                state.index().room().stallMicros(),
+                state.index().writeStalls().stalls(),
+                state.index().writeStalls().stallMicros(),
                 new PageCacheUse(pages.hits(), pages.misses(), pages.bytes(), pages.capacityBytes()),
                 use,
                 scrub,

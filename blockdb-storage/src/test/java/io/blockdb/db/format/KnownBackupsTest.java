@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 /** The list of the known backups of a database. */
 class KnownBackupsTest {
     private static final Path ROOT = Path.of("/data");
-    private static final KnownBackups.Known ONE = new KnownBackups.Known(Path.of("/mnt/one two"), 17, 4);
-    private static final KnownBackups.Known ODD = new KnownBackups.Known(odd(), 18, 5);
+    private static final KnownBackups.KnownBackup ONE = new KnownBackups.KnownBackup(Path.of("/mnt/one two"), 17, 4);
+    private static final KnownBackups.KnownBackup ODD = new KnownBackups.KnownBackup(odd(), 18, 5);
 
     private final MemoryFileSystem files = new MemoryFileSystem();
 
@@ -39,7 +39,7 @@ class KnownBackupsTest {
         KnownBackups.record(files, ROOT, ONE);
         KnownBackups.record(files, ROOT, ODD);
         assertEquals(List.of(ONE, ODD), KnownBackups.read(files, ROOT));
-        KnownBackups.Known later = new KnownBackups.Known(ONE.directory(), 19, 6);
+        KnownBackups.KnownBackup later = new KnownBackups.KnownBackup(ONE.directory(), 19, 6);
         KnownBackups.record(files, ROOT, later);
         assertEquals(List.of(ODD, later), KnownBackups.read(files, ROOT));
         files.assertNoOpenFiles();
@@ -73,7 +73,7 @@ class KnownBackupsTest {
                 String directory = "/mnt/" + t + "-";
                 recording.add(threads.submit(() -> {
                     for (int i = 0; i < each; i++) {
-                        KnownBackups.record(files, ROOT, new KnownBackups.Known(Path.of(directory + i), 17, 4));
+                        KnownBackups.record(files, ROOT, new KnownBackups.KnownBackup(Path.of(directory + i), 17, 4));
                     }
                     return null;
                 }));

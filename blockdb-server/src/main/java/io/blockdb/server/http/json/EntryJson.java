@@ -4,9 +4,9 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Revision;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.InputSanitizer;
+import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
-import io.blockdb.service.Place;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -15,14 +15,14 @@ public final class EntryJson {
     private EntryJson() {}
 
     /** The answer for a key that is absent. */
-    public static Problem notFound(byte[] key) {
-        return new Problem(Problem.Kind.NOT_FOUND, "Key '" + Shown.key(key) + "' not found");
+    public static HttpProblem notFound(byte[] key) {
+        return new HttpProblem(HttpProblem.Kind.NOT_FOUND, "Key '" + InputSanitizer.key(key) + "' not found");
     }
 
     /**
      * The value of the entry of a key.
      *
-     * @throws Problem if there is no entry
+     * @throws HttpProblem if there is no entry
      * @throws ErasedException if its value was erased
      */
     public static byte[] value(byte[] key, @Nullable Entry entry) {
@@ -37,14 +37,14 @@ public final class EntryJson {
     }
 
     /** Writes the fields {@code key} and {@code encoding}. */
-    public static void key(JsonGenerator json, byte[] key, ByteText wanted) throws IOException {
-        ByteText shown = wanted.able(key, null);
+    public static void key(JsonGenerator json, byte[] key, JsonByteEncoding wanted) throws IOException {
+        JsonByteEncoding shown = wanted.orBase64(key, null);
         bytes(json, "key", key, shown);
         json.writeStringField("encoding", shown.label());
     }
 
     /** Writes a field of bytes, which may be null. */
-    public static void bytes(JsonGenerator json, String name, byte @Nullable [] bytes, ByteText shown)
+    public static void bytes(JsonGenerator json, String name, byte @Nullable [] bytes, JsonByteEncoding shown)
             throws IOException {
         json.writeFieldName(name);
         if (bytes == null) {
@@ -55,9 +55,9 @@ public final class EntryJson {
     }
 
     /** Writes the fields that answer a get. */
-    public static void got(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+    public static void got(JsonGenerator json, Entry entry, JsonByteEncoding wanted) throws IOException {
         Revision revision = entry.revision();
-        ByteText shown = wanted.able(revision.key(), revision.value());
+        JsonByteEncoding shown = wanted.orBase64(revision.key(), revision.value());
         bytes(json, "key", revision.key(), shown);
         bytes(json, "value", revision.value(), shown);
         bytes(json, "data", revision.value(), shown);
@@ -69,7 +69,7 @@ public final class EntryJson {
     }
 
     /** Writes an entry of a listing. Returns the length of its key and value. */
-    public static long listed(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+    public static long listed(JsonGenerator json, Entry entry, JsonByteEncoding wanted) throws IOException {
         json.writeStartObject();
         long length = content(json, entry, wanted);
         json.writeEndObject();
@@ -77,10 +77,10 @@ public final class EntryJson {
     }
 
     /** Writes the fields of a listed entry. Returns the length of its key and value. */
-    static long content(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+    static long content(JsonGenerator json, Entry entry, JsonByteEncoding wanted) throws IOException {
         byte[] key = entry.revision().key();
         byte[] value = entry.revision().value();
-        ByteText shown = wanted.able(key, value);
+        JsonByteEncoding shown = wanted.orBase64(key, value);
         bytes(json, "key", key, shown);
         bytes(json, "value", value, shown);
         json.writeStringField("encoding", shown.label());
@@ -90,7 +90,8 @@ public final class EntryJson {
     }
 
     /** Writes a key of a listing without its value. Returns its length. */
-    public static long listed(JsonGenerator json, byte[] key, long sequence, ByteText wanted) throws IOException {
+    public static long listed(JsonGenerator json, byte[] key, long sequence, JsonByteEncoding wanted)
+            throws IOException {
         json.writeStartObject();
         key(json, key, wanted);
         json.writeNumberField("sequence_number", sequence);
@@ -99,9 +100,9 @@ public final class EntryJson {
     }
 
     /** Writes an entry of a history. */
-    public static void past(JsonGenerator json, Entry entry, ByteText wanted) throws IOException {
+    public static void past(JsonGenerator json, Entry entry, JsonByteEncoding wanted) throws IOException {
         Revision revision = entry.revision();
-        ByteText shown = wanted.able(revision.value(), null);
+        JsonByteEncoding shown = wanted.orBase64(revision.value(), null);
         json.writeStartObject();
         origin(json, entry);
         json.writeStringField("kind", revision.state() == Revision.State.DELETED ? "delete" : "put");
@@ -138,7 +139,7 @@ public final class EntryJson {
     }
 
     /** Writes the position of a block. */
-    public static void place(JsonGenerator json, Place place) throws IOException {
+    public static void place(JsonGenerator json, BlockRef place) throws IOException {
         json.writeNumberField("height", place.height());
         json.writeStringField("block_hash", place.blockHash().toString());
         json.writeNumberField("timestamp", place.timestamp());
@@ -146,7 +147,7 @@ public final class EntryJson {
 
     /** Writes the block of a batch, and whether the batch was there before. */
     public static void place(JsonGenerator json, Commit commit) throws IOException {
-        place(json, Place.of(commit));
+        place(json, BlockRef.of(commit));
         if (commit.existing()) {
             json.writeBooleanField("existing", true);
         }

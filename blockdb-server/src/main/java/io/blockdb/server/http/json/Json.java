@@ -7,7 +7,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -95,8 +95,8 @@ public final class Json {
     }
 
     /** The parser's description of a syntax error, without the parts about its own configuration. */
-    static String complaint(JsonProcessingException e) {
-        return Shown.text(OWN_MATTERS.matcher(e.getOriginalMessage()).replaceAll(""));
+    static String syntaxErrorMessage(JsonProcessingException e) {
+        return InputSanitizer.text(OWN_MATTERS.matcher(e.getOriginalMessage()).replaceAll(""));
     }
 
     /** Writes fields whose values are strings, numbers, booleans and lists of them. */

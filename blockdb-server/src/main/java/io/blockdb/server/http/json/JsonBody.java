@@ -3,7 +3,7 @@ package io.blockdb.server.http.json;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,7 +28,7 @@ public final class JsonBody {
      * Reads a body. A missing one counts as an empty object.
      *
      * @param known the fields that are allowed
-     * @throws Problem if the body does not have this form
+     * @throws HttpProblem if the body does not have this form
      */
     public static JsonBody of(byte[] body, String... known) {
         JsonBody result = new JsonBody();
@@ -42,12 +42,12 @@ public final class JsonBody {
     private void read(byte[] body, List<String> known) {
         try (JsonParser json = Json.parser(body)) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
-                throw Problem.invalid("the body must be a JSON object");
+                throw HttpProblem.invalid("the body must be a JSON object");
             }
             while (json.nextToken() != JsonToken.END_OBJECT) {
                 String name = json.currentName();
                 if (!known.contains(name)) {
-                    throw Problem.invalid("unknown field '" + Shown.text(name) + "': the known fields are "
+                    throw HttpProblem.invalid("unknown field '" + InputSanitizer.text(name) + "': the known fields are "
                             + String.join(", ", known));
                 }
                 Object value = switch (json.nextToken()) {
@@ -58,7 +58,7 @@ public final class JsonBody {
                     case VALUE_NULL -> null;
                     case START_ARRAY -> list(json, name);
                     default ->
-                        throw Problem.invalid(
+                        throw HttpProblem.invalid(
                                 name + " must be a string, a whole number, a boolean or a list of strings");
                 };
                 if (value != null) {
@@ -66,7 +66,7 @@ public final class JsonBody {
                 }
             }
             if (json.nextToken() != null) {
-                throw Problem.invalid("the body continues after its JSON object");
+                throw HttpProblem.invalid("the body continues after its JSON object");
             }
         } catch (IOException e) {
             throw notJson(e);
@@ -82,15 +82,16 @@ public final class JsonBody {
         WriteRequest.checkUtf8(body);
         try (JsonParser json = Json.parser(body)) {
             if (json.nextToken() != JsonToken.START_ARRAY) {
-                throw Problem.invalid("the body must be a JSON array of strings, such as [\"key1\", \"key2\"]");
+                throw HttpProblem.invalid("the body must be a JSON array of strings, such as [\"key1\", \"key2\"]");
             }
             List<String> texts = list(json, "the body");
             if (json.nextToken() != null) {
-                throw Problem.invalid("the body continues after its JSON array");
+                throw HttpProblem.invalid("the body continues after its JSON array");
             }
             if (texts.size() > most) {
-                throw new Problem(
-                        Problem.Kind.TOO_LARGE, "the body has " + texts.size() + " strings: the maximum is " + most);
+                throw new HttpProblem(
+                        HttpProblem.Kind.TOO_LARGE,
+                        "the body has " + texts.size() + " strings: the maximum is " + most);
             }
             return new LinkedHashSet<>(texts);
         } catch (IOException e) {
@@ -98,16 +99,16 @@ public final class JsonBody {
         }
     }
 
-    private static Problem notJson(IOException e) {
-        return Problem.invalid("the body is not JSON: "
+    private static HttpProblem notJson(IOException e) {
+        return HttpProblem.invalid("the body is not JSON: "
                 + (e instanceof JsonProcessingException syntax
-                        ? Json.complaint(syntax)
-                        : Shown.text(String.valueOf(e.getMessage()))));
+                        ? Json.syntaxErrorMessage(syntax)
+                        : InputSanitizer.text(String.valueOf(e.getMessage()))));
     }
 
     private static Long number(JsonParser json, String name) throws IOException {
         if (json.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
-            throw Problem.invalid(name + " is too large");
+            throw HttpProblem.invalid(name + " is too large");
         }
         return json.getLongValue();
     }
@@ -116,7 +117,7 @@ public final class JsonBody {
         List<String> texts = new ArrayList<>();
         while (json.nextToken() != JsonToken.END_ARRAY) {
             if (json.currentToken() != JsonToken.VALUE_STRING) {
-                throw Problem.invalid(name + " must be a list of strings");
+                throw HttpProblem.invalid(name + " must be a list of strings");
             }
             texts.add(json.getText());
         }
@@ -130,7 +131,7 @@ public final class JsonBody {
             return List.of();
         }
         if (!(value instanceof List<?> list)) {
-            throw Problem.invalid(name + " must be a list of strings");
+            throw HttpProblem.invalid(name + " must be a list of strings");
         }
         return list.stream().map(String.class::cast).toList();
     }
@@ -139,16 +140,16 @@ public final class JsonBody {
     public @Nullable String text(String name) {
         Object value = fields.get(name);
         if (value != null && !(value instanceof String)) {
-            throw Problem.invalid(name + " must be a string");
+            throw HttpProblem.invalid(name + " must be a string");
         }
         return (String) value;
     }
 
     /** A string that is required. */
-    public String needed(String name) {
+    public String requiredText(String name) {
         String text = text(name);
         if (text == null) {
-            throw Problem.invalid("the field '" + name + "' is missing");
+            throw HttpProblem.invalid("the field '" + name + "' is missing");
         }
         return text;
     }
@@ -159,10 +160,10 @@ public final class JsonBody {
     }
 
     /** A boolean, or a default. */
-    public boolean truth(String name, boolean byDefault) {
+    public boolean flag(String name, boolean byDefault) {
         Object value = fields.get(name);
         if (value != null && !(value instanceof Boolean)) {
-            throw Problem.invalid(name + " must be true or false");
+            throw HttpProblem.invalid(name + " must be true or false");
         }
         return value == null ? byDefault : (Boolean) value;
     }
@@ -171,7 +172,7 @@ public final class JsonBody {
     public long number(String name, long byDefault) {
         Object value = fields.get(name);
         if (value != null && (!(value instanceof Long number) || number < 0)) {
-            throw Problem.invalid(name + " must be a whole number, 0 or more");
+            throw HttpProblem.invalid(name + " must be a whole number, 0 or more");
         }
         return value == null ? byDefault : (Long) value;
     }

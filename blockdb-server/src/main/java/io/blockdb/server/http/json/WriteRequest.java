@@ -7,7 +7,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
 import io.blockdb.proof.EntryLeaf;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -41,14 +41,14 @@ public record WriteRequest(List<Write> operations) {
             TableName table,
             byte[] key,
             byte @Nullable [] value,
-            ByteText encoding,
+            JsonByteEncoding encoding,
             long ttlSeconds,
             long expiresAt,
             @Nullable Condition condition) {
         /** The same operation with the condition of a header, if there is one. */
         public Write with(@Nullable Condition header) {
             if (header != null && condition != null) {
-                throw Problem.invalid("a condition in a header cannot be combined with if_sequence or if_absent");
+                throw HttpProblem.invalid("a condition in a header cannot be combined with if_sequence or if_absent");
             }
             return header == null ? this : new Write(table, key, value, encoding, ttlSeconds, expiresAt, header);
         }
@@ -82,36 +82,37 @@ public record WriteRequest(List<Write> operations) {
         Write write(ServerConfig.Limits limits) {
             boolean delete = "delete".equals(type);
             if (type != null && !delete && !type.equals("put")) {
-                throw Problem.invalid(what + "type must be put or delete, is '" + Shown.text(type) + "'");
+                throw HttpProblem.invalid(what + "type must be put or delete, is '" + InputSanitizer.text(type) + "'");
             }
             if (key == null) {
-                throw Problem.invalid(what + "the field 'key' is missing");
+                throw HttpProblem.invalid(what + "the field 'key' is missing");
             }
             if (delete && value != null) {
-                throw Problem.invalid(what + "a delete has no value");
+                throw HttpProblem.invalid(what + "a delete has no value");
             }
             if (delete && (ttlSeconds != 0 || expiresAt != 0)) {
-                throw Problem.invalid(what + "a delete has neither ttl_seconds nor expires_at");
+                throw HttpProblem.invalid(what + "a delete has neither ttl_seconds nor expires_at");
             }
             if (ttlSeconds != 0 && expiresAt != 0) {
-                throw Problem.invalid(what + "ttl_seconds cannot be combined with expires_at");
+                throw HttpProblem.invalid(what + "ttl_seconds cannot be combined with expires_at");
             }
             if (ifSequence != 0 && ifAbsent) {
-                throw Problem.invalid(what + "if_sequence cannot be combined with if_absent");
+                throw HttpProblem.invalid(what + "if_sequence cannot be combined with if_absent");
             }
             if (delete && ifAbsent) {
-                throw Problem.invalid(what + "a delete has no if_absent");
+                throw HttpProblem.invalid(what + "a delete has no if_absent");
             }
             if (!delete && value == null) {
-                throw Problem.invalid(what + "the field 'value' is missing");
+                throw HttpProblem.invalid(what + "the field 'value' is missing");
             }
-            ByteText how = ByteText.named(encoding);
-            byte[] keyBytes = Names.checkedKey(how.decode(what + "the key", key), what + "the key", limits.keySize());
+            JsonByteEncoding how = JsonByteEncoding.named(encoding);
+            byte[] keyBytes =
+                    NameValidator.checkedKey(how.decode(what + "the key", key), what + "the key", limits.keySize());
             byte[] valueBytes =
                     value == null ? null : checkedValue(how.decode(what + "the value", value), what, limits);
-            TableName name = Names.table(table);
+            TableName name = NameValidator.table(table);
             if (name.isSystem()) {
-                throw Problem.invalid(what + "table '" + Shown.text(name.toString())
+                throw HttpProblem.invalid(what + "table '" + InputSanitizer.text(name.toString())
                         + "' is reserved: names that begin with _ belong to BlockDB");
             }
             return new Write(name, keyBytes, valueBytes, how, ttlSeconds, expiresAt, condition(name, keyBytes));
@@ -140,8 +141,8 @@ public record WriteRequest(List<Write> operations) {
      */
     public static byte[] checkedValue(byte[] value, String what, ServerConfig.Limits limits) {
         if (value.length > limits.valueSize()) {
-            throw new Problem(
-                    Problem.Kind.TOO_LARGE,
+            throw new HttpProblem(
+                    HttpProblem.Kind.TOO_LARGE,
                     what + "the value has " + value.length + " bytes: the maximum is " + limits.valueSize());
         }
         return value;
@@ -175,12 +176,12 @@ public record WriteRequest(List<Write> operations) {
             switch (name) {
                 case "operations" -> {
                     if (json.currentToken() != JsonToken.START_ARRAY) {
-                        throw Problem.invalid("operations must be an array");
+                        throw HttpProblem.invalid("operations must be an array");
                     }
                     while (json.nextToken() != JsonToken.END_ARRAY) {
                         if (read.size() == limits.batchOperations()) {
-                            throw new Problem(
-                                    Problem.Kind.TOO_LARGE,
+                            throw new HttpProblem(
+                                    HttpProblem.Kind.TOO_LARGE,
                                     "a batch has at most " + limits.batchOperations() + " operations");
                         }
                         Fields fields = new Fields("operation " + read.size() + ": ");
@@ -195,10 +196,10 @@ public record WriteRequest(List<Write> operations) {
             }
         }
         if (operations == null) {
-            throw Problem.invalid("the field 'operations' is missing");
+            throw HttpProblem.invalid("the field 'operations' is missing");
         }
         if (read.isEmpty()) {
-            throw Problem.invalid("operations is empty: a batch has 1 to " + limits.batchOperations() + " of them");
+            throw HttpProblem.invalid("operations is empty: a batch has 1 to " + limits.batchOperations() + " of them");
         }
         long bytes = 0;
         Defaults ofAll = new Defaults(table, encoding);
@@ -209,8 +210,8 @@ public record WriteRequest(List<Write> operations) {
             operations.add(write);
         }
         if (bytes > limits.batchSize()) {
-            throw new Problem(
-                    Problem.Kind.TOO_LARGE,
+            throw new HttpProblem(
+                    HttpProblem.Kind.TOO_LARGE,
                     "the keys and values of the batch have " + bytes + " bytes: the maximum is " + limits.batchSize());
         }
         return new WriteRequest(operations);
@@ -219,29 +220,29 @@ public record WriteRequest(List<Write> operations) {
     private static Write withNumber(Fields fields, int number, ServerConfig.Limits limits) {
         try {
             return fields.write(limits);
-        } catch (Problem problem) {
+        } catch (HttpProblem problem) {
             throw problem.with("operation", number);
         }
     }
 
     /** Parses a whole document. */
-    private interface Reading<T> {
+    private interface DocumentParser<T> {
         T of(JsonParser json) throws IOException;
     }
 
-    private static <T> T read(byte[] body, Reading<T> reading) {
+    private static <T> T read(byte[] body, DocumentParser<T> reading) {
         checkUtf8(body);
         try (JsonParser json = Json.parser(body)) {
             json.nextToken();
             T result = reading.of(json);
             if (json.nextToken() != null) {
-                throw Problem.invalid("the body continues after its JSON object");
+                throw HttpProblem.invalid("the body continues after its JSON object");
             }
             return result;
         } catch (JsonProcessingException e) {
-            throw Problem.invalid("the body is not JSON: " + Json.complaint(e) + place(e));
+            throw HttpProblem.invalid("the body is not JSON: " + Json.syntaxErrorMessage(e) + place(e));
         } catch (IOException e) {
-            throw Problem.invalid("the body is not JSON: " + Shown.text(String.valueOf(e.getMessage())));
+            throw HttpProblem.invalid("the body is not JSON: " + InputSanitizer.text(String.valueOf(e.getMessage())));
         }
     }
 
@@ -265,13 +266,13 @@ public record WriteRequest(List<Write> operations) {
             zero |= b == 0;
         }
         if (zero) {
-            throw Problem.invalid("the body is not JSON in UTF-8: it contains a zero byte");
+            throw HttpProblem.invalid("the body is not JSON in UTF-8: it contains a zero byte");
         }
         if (!ascii) {
             try {
                 StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(body));
             } catch (CharacterCodingException e) {
-                throw Problem.invalid("the body is not UTF-8");
+                throw HttpProblem.invalid("the body is not UTF-8");
             }
         }
     }
@@ -291,14 +292,14 @@ public record WriteRequest(List<Write> operations) {
                 case "if_sequence" -> {
                     // A client that has no number must not get an unconditional write.
                     if (json.currentToken() == JsonToken.VALUE_NULL) {
-                        throw Problem.invalid(fields.what + "if_sequence must be a whole number");
+                        throw HttpProblem.invalid(fields.what + "if_sequence must be a whole number");
                     }
                     fields.ifSequence = number(json, fields.what, name, EntryLeaf.NUMBER_MAX);
                 }
                 case "if_absent" -> {
                     fields.ifAbsent = json.currentToken() == JsonToken.VALUE_TRUE;
                     if (!fields.ifAbsent && json.currentToken() != JsonToken.VALUE_FALSE) {
-                        throw Problem.invalid(fields.what + "if_absent must be true or false");
+                        throw HttpProblem.invalid(fields.what + "if_absent must be true or false");
                     }
                 }
                 case "type" -> {
@@ -314,13 +315,13 @@ public record WriteRequest(List<Write> operations) {
 
     private static void expectObject(JsonParser json, String what) {
         if (json.currentToken() != JsonToken.START_OBJECT) {
-            throw Problem.invalid(what + " must be a JSON object");
+            throw HttpProblem.invalid(what + " must be a JSON object");
         }
     }
 
     private static String text(JsonParser json, String what, String name) throws IOException {
         if (json.currentToken() != JsonToken.VALUE_STRING) {
-            throw Problem.invalid(what + name + " must be a string");
+            throw HttpProblem.invalid(what + name + " must be a string");
         }
         return json.getText();
     }
@@ -330,19 +331,20 @@ public record WriteRequest(List<Write> operations) {
             return 0;
         }
         if (json.currentToken() != JsonToken.VALUE_NUMBER_INT) {
-            throw Problem.invalid(what + name + " must be a whole number");
+            throw HttpProblem.invalid(what + name + " must be a whole number");
         }
         if (!json.isExpectedNumberIntToken() || json.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
-            throw Problem.invalid(what + name + " must be 1 to " + max);
+            throw HttpProblem.invalid(what + name + " must be 1 to " + max);
         }
         long number = json.getLongValue();
         if (number < 1 || number > max) {
-            throw Problem.invalid(what + name + " must be 1 to " + max + ", is " + number);
+            throw HttpProblem.invalid(what + name + " must be 1 to " + max + ", is " + number);
         }
         return number;
     }
 
-    private static Problem unknown(String what, String name, String known) {
-        return Problem.invalid(what + "unknown field '" + Shown.text(name) + "': the known fields are " + known);
+    private static HttpProblem unknown(String what, String name, String known) {
+        return HttpProblem.invalid(
+                what + "unknown field '" + InputSanitizer.text(name) + "': the known fields are " + known);
     }
 }

@@ -2,15 +2,15 @@ package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.proof.EntryLeaf;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.ByteText;
+import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
-import io.blockdb.server.ledgers.Activity;
-import io.blockdb.server.ledgers.Target;
+import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.ledgers.ActivityService;
+import io.blockdb.server.ledgers.LedgerTarget;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -21,32 +21,32 @@ import java.util.List;
  *
  * <p>Threading: any thread.
  */
-record ActivityResource(Targets targets, Activity activity) {
+record ActivityResource(LedgerResolver targets, ActivityService activity) {
     /** With the longest keys, that is about as much as a page of a scan. */
     private static final int WRITES_MAX = 100;
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/api/v1/ledger/recent", Access.READ, targets.ledger(this::recent)),
-                new Route(HandlerType.GET, "/api/v1/ledger/batch", Access.READ, targets.ledger(this::batch)));
+                new Route(HandlerType.GET, "/api/v1/ledger/recent", RouteAccess.READ, targets.ledger(this::recent)),
+                new Route(HandlerType.GET, "/api/v1/ledger/batch", RouteAccess.READ, targets.ledger(this::batch)));
     }
 
-    private void recent(Context ctx, Target target) throws IOException {
-        ByteText encoding = Asked.encoding(ctx);
+    private void recent(Context ctx, LedgerTarget target) throws IOException {
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         int limit = limit(ctx);
         RequestMemory.of(ctx).awaitTurn();
-        List<Activity.Write> writes = activity.recent(target, limit);
-        Replies.large(ctx, json -> writes(json, target, writes, encoding));
+        List<ActivityService.Write> writes = activity.recent(target, limit);
+        HttpReplies.large(ctx, json -> writes(json, target, writes, encoding));
     }
 
-    private void batch(Context ctx, Target target) throws IOException {
-        ByteText encoding = Asked.encoding(ctx);
+    private void batch(Context ctx, LedgerTarget target) throws IOException {
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         long sequence = LedgerResource.needed(ctx, "sequence", "name the sequence number of an entry of the batch");
         int limit = limit(ctx);
-        int skip = (int) Asked.number(ctx, "skip", 0, Integer.MAX_VALUE, 0);
+        int skip = (int) HttpArguments.number(ctx, "skip", 0, Integer.MAX_VALUE, 0);
         RequestMemory.of(ctx).awaitTurn();
-        Activity.Batch batch = activity.batch(target, sequence, skip, limit);
-        Replies.large(ctx, json -> {
+        ActivityService.Batch batch = activity.batch(target, sequence, skip, limit);
+        HttpReplies.large(ctx, json -> {
             json.writeStringField("tx_id", batch.transaction());
             json.writeNumberField("count", batch.count());
             json.writeBooleanField("withheld", batch.withheld());
@@ -55,14 +55,15 @@ record ActivityResource(Targets targets, Activity activity) {
     }
 
     private static int limit(Context ctx) {
-        return (int) Asked.number(ctx, "limit", 1, WRITES_MAX, WRITES_MAX);
+        return (int) HttpArguments.number(ctx, "limit", 1, WRITES_MAX, WRITES_MAX);
     }
 
-    private static void writes(JsonGenerator json, Target target, List<Activity.Write> writes, ByteText encoding)
+    private static void writes(
+            JsonGenerator json, LedgerTarget target, List<ActivityService.Write> writes, JsonByteEncoding encoding)
             throws IOException {
         json.writeStringField("ledger_id", target.ledger());
         json.writeArrayFieldStart("entries");
-        for (Activity.Write write : writes) {
+        for (ActivityService.Write write : writes) {
             EntryLeaf leaf = write.leaf();
             json.writeStartObject();
             json.writeNumberField("sequence_number", write.sequence());

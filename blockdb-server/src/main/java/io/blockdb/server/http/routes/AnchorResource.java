@@ -1,17 +1,17 @@
 package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.blockdb.anchors.Acceptance;
+import io.blockdb.anchors.AnchorAcceptance;
 import io.blockdb.anchors.AnchorFiles;
-import io.blockdb.anchors.Anchored;
+import io.blockdb.anchors.AnchoredCheckpoint;
+import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.AnchorStatus;
-import io.blockdb.server.anchors.Anchors;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.ledgers.Target;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.ledgers.LedgerTarget;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -22,31 +22,32 @@ import java.util.List;
  *
  * <p>Threading: any thread.
  */
-record AnchorResource(Targets targets, Anchors anchors) {
+record AnchorResource(LedgerResolver targets, AnchorScheduler anchors) {
     List<Route> routes() {
-        return List.of(new Route(HandlerType.GET, "/api/v1/ledger/anchors", Access.READ, targets.ledger(this::list)));
+        return List.of(
+                new Route(HandlerType.GET, "/api/v1/ledger/anchors", RouteAccess.READ, targets.ledger(this::list)));
     }
 
-    private void list(Context ctx, Target target) throws IOException {
-        long after = Asked.number(ctx, "after", 0, Long.MAX_VALUE, 0);
+    private void list(Context ctx, LedgerTarget target) throws IOException {
+        long after = HttpArguments.number(ctx, "after", 0, Long.MAX_VALUE, 0);
         RequestMemory.of(ctx).awaitTurn();
         AnchorFiles files = anchors.files(target.shard());
-        List<Anchored> newest = files.newest();
-        List<Anchored> stamps = files.stamps(after, Anchors.STAMPS_OF_PAGE);
-        Replies.large(ctx, json -> {
+        List<AnchoredCheckpoint> newest = files.newest();
+        List<AnchoredCheckpoint> stamps = files.stamps(after, AnchorScheduler.STAMPS_OF_PAGE);
+        HttpReplies.large(ctx, json -> {
             records(json, "newest", newest);
             records(json, "stamps", stamps);
         });
     }
 
-    private static void records(JsonGenerator json, String name, List<Anchored> records) throws IOException {
+    private static void records(JsonGenerator json, String name, List<AnchoredCheckpoint> records) throws IOException {
         json.writeArrayFieldStart(name);
-        for (Anchored record : records) {
+        for (AnchoredCheckpoint record : records) {
             json.writeStartObject();
             json.writeNumberField("tree_size", record.size());
             json.writeStringField("checkpoint", record.checkpoint().note());
             json.writeArrayFieldStart("accepted_by");
-            for (Acceptance each : record.acceptances()) {
+            for (AnchorAcceptance each : record.acceptances()) {
                 json.writeStartObject();
                 json.writeStringField("anchor", each.anchor());
                 json.writeStringField("kind", each.kind().toString());

@@ -1,16 +1,16 @@
 package io.blockdb.server.http.routes;
 
-import io.blockdb.server.anchors.Witnesses;
+import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.feed.Feed;
+import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.HttpServer;
-import io.blockdb.server.http.Relay;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.ledgers.Ledgers;
-import io.blockdb.server.net.Http2Face;
-import io.blockdb.server.net.Traffic;
+import io.blockdb.server.ledgers.LedgerServices;
+import io.blockdb.server.net.Http2Protocol;
+import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.security.Gate;
+import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
@@ -39,14 +39,14 @@ import org.jspecify.annotations.Nullable;
 public record Api(
         ServerConfig config,
         Node node,
-        Gate gate,
+        CallerAuthenticator gate,
         MemoryBudget memory,
         Feed feed,
         OpenTransactions transactions,
-        Ledgers ledgers,
-        Witnesses witnesses,
-        Traffic traffic,
-        Monitoring monitoring,
+        LedgerServices ledgers,
+        WitnessSetup witnesses,
+        SharedPortResources traffic,
+        MonitoringSources monitoring,
         InstantSource clock) {
     /**
      * A server that does not listen yet.
@@ -55,7 +55,7 @@ public record Api(
      * @param more further routes
      * @param grpc takes the connections of HTTP/2; null if they are refused
      */
-    public HttpServer server(@Nullable Certificates certificates, List<Route> more, @Nullable Http2Face grpc) {
+    public HttpServer server(@Nullable Certificates certificates, List<Route> more, @Nullable Http2Protocol grpc) {
         return new HttpServer(
                 config,
                 certificates,
@@ -67,41 +67,41 @@ public record Api(
                 answers -> site(answers, more, grpc));
     }
 
-    private HttpServer.Site site(Executor answers, List<Route> more, @Nullable Http2Face grpc) {
+    private HttpServer.Application site(Executor answers, List<Route> more, @Nullable Http2Protocol grpc) {
         Duration timeout = config.server().requestTimeout();
-        Relay relay = new Relay(ledgers.holders());
-        Targets targets = new Targets(ledgers.holders(), relay);
-        Reading reading = new Reading(node, ledgers.blocks(), config.limits());
+        HttpForwarder forwarder = new HttpForwarder(ledgers.holders());
+        LedgerResolver targets = new LedgerResolver(ledgers.holders(), forwarder);
+        SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config.limits());
         WriteResource writes = new WriteResource(node, answers, config.limits(), timeout);
         DocsResource docs = new DocsResource();
         List<Route> routes = Stream.of(
                         writes.routes(),
                         new IngestResource(answers, config.limits(), timeout, memory).routes(),
                         new ImportResource(ledgers.reports(), config.limits(), timeout, memory).routes(),
-                        new ReadResource(targets, reading, ledgers.proofs()).routes(),
-                        new ScanResource(targets, reading).routes(),
-                        new FindResource(targets, reading, timeout).routes(),
+                        new ReadResource(targets, read, ledgers.proofs()).routes(),
+                        new ScanResource(targets, read).routes(),
+                        new FindResource(targets, read, timeout).routes(),
                         new TransactionResource(config, node, gate, transactions).routes(),
                         new WatchResource(feed).routes(),
-                        new TableResource(targets, reading).routes(),
-                        new TableRoutes(targets, reading, writes).routes(),
-                        new IndexResource(targets, reading, ledgers.reports()).routes(),
+                        new TableResource(targets, read).routes(),
+                        new TableRoutes(targets, read, writes).routes(),
+                        new IndexResource(targets, read, ledgers.reports()).routes(),
                         new LedgerResource(
                                         targets,
-                                        reading,
+                                        read,
                                         ledgers.proofs(),
                                         ledgers.proofs().endorsements())
                                 .routes(),
                         new TileResource(targets, ledgers.tiles()).routes(),
                         new WitnessResource(witnesses, ledgers.proofs()).routes(),
                         new AnchorResource(targets, monitoring.anchors()).routes(),
-                        new HoldResource(targets, reading).routes(),
-                        new StateResource(targets, reading, ledgers.proofs()).routes(),
-                        new EvidenceResource(reading, ledgers.proofs().evidence()).routes(),
-                        new BlockResource(targets, reading, ledgers.blocks()).routes(),
+                        new HoldResource(targets, read).routes(),
+                        new StateResource(targets, read, ledgers.proofs()).routes(),
+                        new EvidenceResource(read, ledgers.proofs().evidence()).routes(),
+                        new BlockResource(targets, read, ledgers.blocks()).routes(),
                         new ActivityResource(targets, ledgers.activity()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
-                        new UpkeepResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),
+                        new MaintenanceResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),
                         new HealthResource(node, monitoring, ledgers.reports(), ledgers.backup()).routes(),
                         new StatsResource(node, monitoring, ledgers.reports()).routes(),
                         new ClusterResource(node, ledgers.members()).routes(),
@@ -111,6 +111,6 @@ public record Api(
                         more)
                 .flatMap(List::stream)
                 .toList();
-        return new HttpServer.Site(routes, docs.parameters(), relay, grpc);
+        return new HttpServer.Application(routes, docs.parameters(), forwarder, grpc);
     }
 }

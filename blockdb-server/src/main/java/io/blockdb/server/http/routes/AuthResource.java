@@ -5,17 +5,17 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.db.Commit;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Admission;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpAuthorizer;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.Route;
+import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
+import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.JsonBody;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.security.Gate;
+import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.GuardedPrincipals;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -31,40 +31,48 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-record AuthResource(Gate gate) {
+record AuthResource(CallerAuthenticator gate) {
 
     List<Route> routes() {
         String principals = "/api/v1/auth/principals";
         return List.of(
-                new Route(HandlerType.POST, "/api/v1/auth/login", Access.OPEN, Body.small(this::login)),
-                new Route(HandlerType.POST, "/api/v1/auth/logout", Access.WRITE, this::logout),
-                new Route(HandlerType.GET, "/api/v1/auth/whoami", Access.READ, this::whoami),
-                new Route(HandlerType.GET, principals, Access.AUDIT, this::list),
-                new Route(HandlerType.POST, principals, Access.ADMIN, Body.small(this::add)),
-                new Route(HandlerType.DELETE, principals + "/{id}", Access.ADMIN, this::remove),
-                new Route(HandlerType.POST, principals + "/{id}/grants", Access.ADMIN, Body.small(this::grant)),
-                new Route(HandlerType.DELETE, principals + "/{id}/grants", Access.ADMIN, this::revoke),
                 new Route(
-                        HandlerType.POST, principals + "/{id}/password", Access.WRITE, Body.small(this::setPassword)));
+                        HandlerType.POST, "/api/v1/auth/login", RouteAccess.OPEN, RequestBodyReader.small(this::login)),
+                new Route(HandlerType.POST, "/api/v1/auth/logout", RouteAccess.WRITE, this::logout),
+                new Route(HandlerType.GET, "/api/v1/auth/whoami", RouteAccess.READ, this::whoami),
+                new Route(HandlerType.GET, principals, RouteAccess.AUDIT, this::list),
+                new Route(HandlerType.POST, principals, RouteAccess.ADMIN, RequestBodyReader.small(this::add)),
+                new Route(HandlerType.DELETE, principals + "/{id}", RouteAccess.ADMIN, this::remove),
+                new Route(
+                        HandlerType.POST,
+                        principals + "/{id}/grants",
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.small(this::grant)),
+                new Route(HandlerType.DELETE, principals + "/{id}/grants", RouteAccess.ADMIN, this::revoke),
+                new Route(
+                        HandlerType.POST,
+                        principals + "/{id}/password",
+                        RouteAccess.WRITE,
+                        RequestBodyReader.small(this::setPassword)));
     }
 
     /** Fails if authentication is off. */
-    static void checkEnabled(Gate gate) {
-        if (!gate.enabled()) {
-            throw new Problem(
-                    Problem.Kind.CONFLICT,
+    static void checkEnabled(CallerAuthenticator authenticator) {
+        if (!authenticator.enabled()) {
+            throw new HttpProblem(
+                    HttpProblem.Kind.CONFLICT,
                     "authentication is off on this server: set auth.enabled = true. To create principals before that,"
                             + " use 'blockdb-cli -d DIR auth' on the machine itself");
         }
     }
 
     private void login(Context ctx) throws IOException {
-        JsonBody body = Asked.body(ctx, "username", "password");
-        String name = body.needed("username");
-        String password = body.needed("password");
+        JsonBody body = HttpArguments.body(ctx, "username", "password");
+        String name = body.requiredText("username");
+        String password = body.requiredText("password");
         checkEnabled(gate);
-        Gate.Login login = gate.login(Admission.facts(ctx), name, password);
-        Replies.success(ctx, json -> {
+        CallerAuthenticator.Login login = gate.login(HttpAuthorizer.facts(ctx), name, password);
+        HttpReplies.success(ctx, json -> {
             json.writeStringField("token", login.token());
             json.writeNumberField("expires_at", login.expiresAt());
             json.writeStringField("principal", login.principal().id());
@@ -74,18 +82,18 @@ record AuthResource(Gate gate) {
 
     private void logout(Context ctx) {
         checkEnabled(gate);
-        if (!gate.logout(Admission.facts(ctx))) {
-            throw new Problem(
-                    Problem.Kind.CONFLICT,
+        if (!gate.logout(HttpAuthorizer.facts(ctx))) {
+            throw new HttpProblem(
+                    HttpProblem.Kind.CONFLICT,
                     "this request has no session to end: an API token can only be revoked by an admin,"
                             + " and a name and password need no logout");
         }
-        Replies.success(ctx, json -> {});
+        HttpReplies.success(ctx, json -> {});
     }
 
     private void whoami(Context ctx) {
-        Principal principal = Asked.guard(ctx).caller().principal();
-        Replies.success(ctx, json -> {
+        Principal principal = HttpArguments.guard(ctx).caller().principal();
+        HttpReplies.success(ctx, json -> {
             json.writeBooleanField("auth_enabled", gate.enabled());
             json.writeBooleanField("authenticated", principal != null);
             json.writeStringField("principal", principal == null ? null : principal.id());
@@ -95,8 +103,8 @@ record AuthResource(Gate gate) {
     }
 
     private void list(Context ctx) throws IOException {
-        List<Principal> principals = Asked.guard(ctx).principals().list();
-        Replies.success(ctx, json -> {
+        List<Principal> principals = HttpArguments.guard(ctx).principals().list();
+        HttpReplies.success(ctx, json -> {
             json.writeArrayFieldStart("principals");
             for (Principal principal : principals) {
                 principal(json, principal);
@@ -129,49 +137,49 @@ record AuthResource(Gate gate) {
 
     private void add(Context ctx) throws IOException {
         checkEnabled(gate);
-        JsonBody body = Asked.body(ctx, "name", "role", "table", "password");
-        String name = body.needed("name");
+        JsonBody body = HttpArguments.body(ctx, "name", "role", "table", "password");
+        String name = body.requiredText("name");
         String role = body.text("role");
         List<Grant> grants = role == null ? List.of() : List.of(grant(role, body.text("table")));
         if (role == null && body.text("table") != null) {
-            throw Problem.invalid("table needs a role: it limits the role to that table");
+            throw HttpProblem.invalid("table needs a role: it limits the role to that table");
         }
-        Principal added = Asked.guard(ctx).principals().add(name, grants, body.text("password"));
-        Replies.success(ctx.status(201), json -> {
+        Principal added = HttpArguments.guard(ctx).principals().add(name, grants, body.text("password"));
+        HttpReplies.success(ctx.status(201), json -> {
             json.writeFieldName("principal");
             principal(json, added);
         });
     }
 
     private static Grant grant(String role, @Nullable String table) {
-        return new Grant(Role.parse(role), table == null ? null : Names.table(table));
+        return new Grant(Role.parse(role), table == null ? null : NameValidator.table(table));
     }
 
     private void grant(Context ctx) throws IOException {
-        JsonBody body = Asked.body(ctx, "role", "table");
-        change(ctx, List.of(grant(body.needed("role"), body.text("table"))), List.of());
+        JsonBody body = HttpArguments.body(ctx, "role", "table");
+        change(ctx, List.of(grant(body.requiredText("role"), body.text("table"))), List.of());
     }
 
     private void revoke(Context ctx) throws IOException {
         String role = ctx.queryParam("role");
         if (role == null) {
-            throw Problem.invalid("the query parameter 'role' is missing: name the role to revoke");
+            throw HttpProblem.invalid("the query parameter 'role' is missing: name the role to revoke");
         }
         change(ctx, List.of(), List.of(grant(role, ctx.queryParam("table"))));
     }
 
     private void change(Context ctx, List<Grant> granted, List<Grant> revoked) throws IOException {
         checkEnabled(gate);
-        answer(ctx, Asked.guard(ctx).principals().changeGrants(ctx.pathParam("id"), granted, revoked));
+        answer(ctx, HttpArguments.guard(ctx).principals().changeGrants(ctx.pathParam("id"), granted, revoked));
     }
 
     private void remove(Context ctx) throws IOException {
         checkEnabled(gate);
-        answer(ctx, Asked.guard(ctx).principals().remove(ctx.pathParam("id")));
+        answer(ctx, HttpArguments.guard(ctx).principals().remove(ctx.pathParam("id")));
     }
 
-    private static void answer(Context ctx, GuardedPrincipals.Changed changed) {
-        Replies.success(ctx, json -> {
+    private static void answer(Context ctx, GuardedPrincipals.ChangeResult changed) {
+        HttpReplies.success(ctx, json -> {
             if (changed.after() != null) {
                 json.writeFieldName("principal");
                 principal(json, changed.after());
@@ -182,10 +190,13 @@ record AuthResource(Gate gate) {
 
     private void setPassword(Context ctx) throws IOException {
         checkEnabled(gate);
-        JsonBody body = Asked.body(ctx, "password", "current_password");
-        Commit commit = Asked.guard(ctx)
+        JsonBody body = HttpArguments.body(ctx, "password", "current_password");
+        Commit commit = HttpArguments.guard(ctx)
                 .principals()
-                .setPassword(ctx.pathParam("id"), body.needed("password"), () -> body.needed("current_password"));
-        Replies.success(ctx, json -> EntryJson.commit(json, commit));
+                .setPassword(
+                        ctx.pathParam("id"),
+                        body.requiredText("password"),
+                        () -> body.requiredText("current_password"));
+        HttpReplies.success(ctx, json -> EntryJson.commit(json, commit));
     }
 }

@@ -3,17 +3,17 @@ package io.blockdb.server.http.routes;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.proof.BlockHeader;
 import io.blockdb.proof.EntryLeaf;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.ByteText;
+import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
-import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.ledgers.Blocks;
-import io.blockdb.server.ledgers.Target;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.ledgers.BlockService;
+import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.net.InputSanitizer;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -24,19 +24,23 @@ import java.util.List;
  *
  * <p>Threading: any thread.
  */
-record BlockResource(Targets targets, Reading reading, Blocks blocks) {
+record BlockResource(LedgerResolver targets, SnapshotRead reading, BlockService blocks) {
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/api/v1/ledger/blocks", Access.AUDIT, targets.ledger(this::list)),
-                new Route(HandlerType.GET, "/api/v1/ledger/blocks/{height}", Access.AUDIT, targets.ledger(this::one)));
+                new Route(HandlerType.GET, "/api/v1/ledger/blocks", RouteAccess.AUDIT, targets.ledger(this::list)),
+                new Route(
+                        HandlerType.GET,
+                        "/api/v1/ledger/blocks/{height}",
+                        RouteAccess.AUDIT,
+                        targets.ledger(this::one)));
     }
 
-    private void list(Context ctx, Target target) throws IOException {
-        long from = Asked.number(ctx, "from", 0, Long.MAX_VALUE, 0);
+    private void list(Context ctx, LedgerTarget target) throws IOException {
+        long from = HttpArguments.number(ctx, "from", 0, Long.MAX_VALUE, 0);
         int limit = reading.limit(ctx);
         RequestMemory.of(ctx).awaitTurn();
-        Blocks.Headers headers = blocks.headers(target, from, limit);
-        Replies.large(ctx, json -> {
+        BlockService.Headers headers = blocks.headers(target, from, limit);
+        HttpReplies.large(ctx, json -> {
             json.writeStringField("ledger_id", target.ledger());
             json.writeArrayFieldStart("blocks");
             for (BlockHeader header : headers.page()) {
@@ -49,18 +53,18 @@ record BlockResource(Targets targets, Reading reading, Blocks blocks) {
         });
     }
 
-    private void one(Context ctx, Target target) throws IOException {
-        boolean values = Asked.truth(ctx, "values");
-        ByteText encoding = Asked.encoding(ctx);
+    private void one(Context ctx, LedgerTarget target) throws IOException {
+        boolean values = HttpArguments.flag(ctx, "values");
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         long height = height(ctx.pathParam("height"));
         RequestMemory.of(ctx).awaitTurn();
-        Blocks.Block block = blocks.block(target, height, values);
-        Replies.large(ctx, json -> {
+        BlockService.Block block = blocks.block(target, height, values);
+        HttpReplies.large(ctx, json -> {
             json.writeStringField("ledger_id", target.ledger());
             header(json, block.header());
             json.writeArrayFieldStart("entries");
             long sequence = block.header().firstSequence();
-            for (Blocks.Leaf leaf : block.entries()) {
+            for (BlockService.Leaf leaf : block.entries()) {
                 entry(json, sequence++, leaf, encoding);
             }
             json.writeEndArray();
@@ -74,9 +78,10 @@ record BlockResource(Targets targets, Reading reading, Blocks blocks) {
                 return height;
             }
         } catch (NumberFormatException e) {
-            throw Problem.invalid("a block's height must be a whole number, is '" + Shown.text(text) + "'");
+            throw HttpProblem.invalid(
+                    "a block's height must be a whole number, is '" + InputSanitizer.text(text) + "'");
         }
-        throw Problem.invalid("a block's height must be 0 or more, is " + Shown.text(text));
+        throw HttpProblem.invalid("a block's height must be 0 or more, is " + InputSanitizer.text(text));
     }
 
     /** Writes what is known about a block without its entries. */
@@ -92,10 +97,10 @@ record BlockResource(Targets targets, Reading reading, Blocks blocks) {
         json.writeBinary(header.encode());
     }
 
-    private static void entry(JsonGenerator json, long sequence, Blocks.Leaf entry, ByteText encoding)
+    private static void entry(JsonGenerator json, long sequence, BlockService.Leaf entry, JsonByteEncoding encoding)
             throws IOException {
         EntryLeaf leaf = entry.parsed();
-        ByteText shown = encoding.able(leaf.key(), entry.value());
+        JsonByteEncoding shown = encoding.orBase64(leaf.key(), entry.value());
         json.writeStartObject();
         json.writeNumberField("sequence_number", sequence);
         json.writeBinaryField("entry", entry.bytes());

@@ -1,8 +1,8 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.evidence.EvidencePage;
-import io.blockdb.evidence.SinglePage;
-import io.blockdb.server.http.WebFile;
+import io.blockdb.evidence.SelfContainedPage;
+import io.blockdb.server.http.StaticFile;
 import io.javalin.http.Context;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -19,10 +19,10 @@ final class CheckPage {
             PAGES + "docs/base.css",
             PAGES + "console/frame.css",
             PAGES + "console/parts.css",
-            SinglePage.OWN + "report.css",
+            SelfContainedPage.OWN + "report.css",
             PAGES + "check/check.css");
 
-    private static final WebFile FILE = build();
+    private static final StaticFile FILE = build();
 
     private CheckPage() {}
 
@@ -30,16 +30,16 @@ final class CheckPage {
         FILE.answer(ctx);
     }
 
-    private static WebFile build() {
-        SinglePage page = SinglePage.of(PAGES + "check/check.html", STYLES, PAGES + "check/check.js");
-        byte[] icon = WebFile.text("docs/icon.svg").getBytes(StandardCharsets.UTF_8);
+    private static StaticFile build() {
+        SelfContainedPage page = SelfContainedPage.of(PAGES + "check/check.html", STYLES, PAGES + "check/check.js");
+        byte[] icon = StaticFile.text("docs/icon.svg").getBytes(StandardCharsets.UTF_8);
         String html = page.html()
                 .replace("\"{hash}\"", "\"" + EvidencePage.current().hash() + "\"")
                 .replace(
                         "\"{icon}\"",
                         "\"data:image/svg+xml;base64," + Base64.getEncoder().encodeToString(icon) + "\"");
         // frame-ancestors is valid only in a header.
-        return WebFile.of(
-                html.getBytes(StandardCharsets.UTF_8), WebFile.HTML, page.policy() + "; frame-ancestors 'none'");
+        return StaticFile.of(
+                html.getBytes(StandardCharsets.UTF_8), StaticFile.HTML, page.policy() + "; frame-ancestors 'none'");
     }
 }

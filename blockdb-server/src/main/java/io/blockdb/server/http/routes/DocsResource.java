@@ -1,10 +1,10 @@
 package io.blockdb.server.http.routes;
 
-import io.blockdb.server.http.Access;
+import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.QueryParameters;
-import io.blockdb.server.http.Replies;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.WebFile;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.StaticFile;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -17,10 +17,10 @@ import java.util.List;
  * <p>Threading: any thread.
  */
 final class DocsResource {
-    private final WebFile description = WebFile.read("openapi.json", "application/json");
-    private final WebFile docs = WebFile.read("docs/docs.html", WebFile.HTML);
-    private final WebFolder parts = new WebFolder("docs");
-    private final WebFolder console = new WebFolder("console");
+    private final StaticFile description = StaticFile.read("openapi.json", "application/json");
+    private final StaticFile docs = StaticFile.read("docs/docs.html", StaticFile.HTML);
+    private final StaticFolder parts = new StaticFolder("docs");
+    private final StaticFolder console = new StaticFolder("console");
 
     /** The query parameters that the description lists. */
     QueryParameters parameters() {
@@ -33,14 +33,14 @@ final class DocsResource {
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/", Access.OPEN, DocsResource::start),
-                new Route(HandlerType.GET, "/openapi.json", Access.OPEN, description::answer),
-                new Route(HandlerType.GET, "/docs", Access.OPEN, docs::answer),
-                new Route(HandlerType.GET, "/console", Access.OPEN, console::index),
-                new Route(HandlerType.GET, "/ledger", Access.OPEN, console::index),
-                new Route(HandlerType.GET, "/check", Access.OPEN, CheckPage::answer),
-                new Route(HandlerType.GET, "/docs/{file}", Access.OPEN, parts::answer),
-                new Route(HandlerType.GET, "/console/<file>", Access.OPEN, console::answer));
+                new Route(HandlerType.GET, "/", RouteAccess.OPEN, DocsResource::start),
+                new Route(HandlerType.GET, "/openapi.json", RouteAccess.OPEN, description::answer),
+                new Route(HandlerType.GET, "/docs", RouteAccess.OPEN, docs::answer),
+                new Route(HandlerType.GET, "/console", RouteAccess.OPEN, console::index),
+                new Route(HandlerType.GET, "/ledger", RouteAccess.OPEN, console::index),
+                new Route(HandlerType.GET, "/check", RouteAccess.OPEN, CheckPage::answer),
+                new Route(HandlerType.GET, "/docs/{file}", RouteAccess.OPEN, parts::answer),
+                new Route(HandlerType.GET, "/console/<file>", RouteAccess.OPEN, console::answer));
     }
 
     /** The links are relative, so that they also work behind a proxy that adds a path prefix. */
@@ -52,7 +52,7 @@ final class DocsResource {
             ctx.status(303).header("Location", "console");
             return;
         }
-        Replies.success(ctx, json -> {
+        HttpReplies.success(ctx, json -> {
             json.writeStringField("name", "BlockDB");
             json.writeObjectFieldStart("links");
             json.writeStringField("docs", "docs");

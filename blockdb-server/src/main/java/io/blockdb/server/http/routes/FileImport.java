@@ -2,22 +2,22 @@ package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.OutcomeUnknownException;
-import io.blockdb.imports.Batches;
 import io.blockdb.imports.DatabaseTarget;
+import io.blockdb.imports.DryRunTarget;
 import io.blockdb.imports.ImportBatch;
+import io.blockdb.imports.ImportBatcher;
+import io.blockdb.imports.ImportedRange;
 import io.blockdb.imports.Importer;
-import io.blockdb.imports.Rehearsal;
-import io.blockdb.imports.Written;
 import io.blockdb.rows.FileOptions;
 import io.blockdb.rows.ImportedFile;
 import io.blockdb.rows.LineSource;
 import io.blockdb.rows.OperationInput;
 import io.blockdb.rows.OperationLine;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.Problems;
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.ProblemMapper;
+import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.service.Deadline;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -39,7 +39,7 @@ final class FileImport {
     private static final int BATCH_LINES = 1000;
     private static final int BATCH_BYTES = 1 << 20;
 
-    private final CallersDatabase db;
+    private final GuardedImportDatabase db;
     private final ServerConfig.Limits limits;
     private final String name;
     private final byte[] content;
@@ -50,7 +50,7 @@ final class FileImport {
 
     /** @param name of the file; its ending may decide the format */
     FileImport(
-            CallersDatabase db,
+            GuardedImportDatabase db,
             ServerConfig.Limits limits,
             String name,
             byte[] content,
@@ -69,24 +69,24 @@ final class FileImport {
     }
 
     /** The refusal of a file that only the command line can import. */
-    static Problem tooLarge(String why) {
-        return new Problem(
-                Problem.Kind.TOO_LARGE,
+    static HttpProblem tooLarge(String why) {
+        return new HttpProblem(
+                HttpProblem.Kind.TOO_LARGE,
                 why + ", and nothing was written: import it with 'blockdb-cli import FILE --url URL'");
     }
 
     /** Checks the whole file, and finds out what would happen to each line. It writes nothing. */
-    ImportReport rehearse(Deadline deadline) throws IOException {
+    ImportReport dryRun(Deadline deadline) throws IOException {
         try (OperationInput input = open()) {
             if (String.join("", file.layout().columns().keySet()).length() > HEADER_LENGTH_MAX) {
-                throw tooLarge("the header has more than " + Counts.format(HEADER_LENGTH_MAX) + " characters");
+                throw tooLarge("the header has more than " + CountFormat.format(HEADER_LENGTH_MAX) + " characters");
             }
             file.check(name, new ByteArrayInputStream(content));
-            Rehearsal rehearsal = new Rehearsal(db, Written.nothing(db), KEY_MEMORY);
-            ImportReport report = new ImportReport(file.layout(), rehearsal, skipUnchanged);
-            Batches batches = batches(input);
+            DryRunTarget dryRun = new DryRunTarget(db, ImportedRange.nothing(db), KEY_MEMORY);
+            ImportReport report = new ImportReport(file.layout(), dryRun, skipUnchanged);
+            ImportBatcher batcher = batches(input);
             long bytes = 0;
-            for (ImportBatch batch = batches.next(); batch != null; batch = batches.next()) {
+            for (ImportBatch batch = batcher.next(); batch != null; batch = batcher.next()) {
                 deadline.run();
                 db.checkRights(batch);
                 for (OperationLine operation : batch.operations()) {
@@ -94,14 +94,14 @@ final class FileImport {
                     bytes += operation.size();
                 }
                 if (report.importer().lines() + batch.lines() > LINES_MAX) {
-                    throw tooLarge("the file has more than " + Counts.format(LINES_MAX) + " rows");
+                    throw tooLarge("the file has more than " + CountFormat.format(LINES_MAX) + " rows");
                 }
                 if (bytes > WRITTEN_BYTES_MAX) {
                     throw tooLarge("the file's records have more than " + Sizes.format(WRITTEN_BYTES_MAX));
                 }
                 report.importer().write(batch);
             }
-            report.notChecked(rehearsal.gaps());
+            report.notChecked(dryRun.gaps());
             return report;
         }
     }
@@ -110,8 +110,8 @@ final class FileImport {
         if (operation.key().length > limits.keySize()
                 || operation.value().length > limits.valueSize()
                 || operation.size() > limits.batchSize()) {
-            throw new Problem(
-                    Problem.Kind.TOO_LARGE,
+            throw new HttpProblem(
+                    HttpProblem.Kind.TOO_LARGE,
                     "line %d has a key of %d bytes and a value of %d, but this server takes at most %d and %d, together %d; nothing was written"
                             .formatted(
                                     operation.line(),
@@ -127,11 +127,11 @@ final class FileImport {
     ImportReport write() throws IOException {
         try (OperationInput input = open()) {
             ImportReport report =
-                    new ImportReport(file.layout(), new DatabaseTarget(db, Written.nothing(db)), skipUnchanged);
+                    new ImportReport(file.layout(), new DatabaseTarget(db, ImportedRange.nothing(db)), skipUnchanged);
             Importer importer = report.importer();
-            Batches batches = batches(input);
+            ImportBatcher batcher = batches(input);
             try {
-                for (ImportBatch batch = batches.next(); batch != null; batch = batches.next()) {
+                for (ImportBatch batch = batcher.next(); batch != null; batch = batcher.next()) {
                     importer.write(batch);
                 }
             } catch (IOException | RuntimeException e) {
@@ -144,7 +144,7 @@ final class FileImport {
                                 .formatted(
                                         importer.linesEnded(),
                                         importer.summary(),
-                                        Problems.of(e, "for an import").text()),
+                                        ProblemMapper.of(e, "for an import").text()),
                         e);
             }
             return report;
@@ -156,8 +156,8 @@ final class FileImport {
                 new LineSource(name, new ByteArrayInputStream(content), true, content.length), name, table, clock);
     }
 
-    private Batches batches(OperationInput input) {
-        return new Batches(
+    private ImportBatcher batches(OperationInput input) {
+        return new ImportBatcher(
                 input,
                 () -> 0,
                 clock,

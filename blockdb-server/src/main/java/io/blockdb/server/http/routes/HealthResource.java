@@ -2,15 +2,15 @@ package io.blockdb.server.http.routes;
 
 import io.blockdb.db.Clocks;
 import io.blockdb.db.Stats;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Relay;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpForwarder;
+import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.Route;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.Json;
-import io.blockdb.server.http.json.Problem;
 import io.blockdb.server.ledgers.BackupTask;
-import io.blockdb.server.ledgers.Reports;
-import io.blockdb.server.ledgers.Survey;
+import io.blockdb.server.ledgers.LedgerStatusReport;
+import io.blockdb.server.ledgers.ReportService;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
 import io.javalin.http.Context;
@@ -25,14 +25,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-record HealthResource(Node node, Monitoring monitoring, Reports reports, BackupTask backup) {
+record HealthResource(Node node, MonitoringSources monitoring, ReportService reports, BackupTask backup) {
     private static final Duration SHARD_PATIENCE = Duration.ofSeconds(1);
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/health", Access.OPEN, this::health),
-                new Route(HandlerType.GET, "/health/live", Access.OPEN, this::live),
-                new Route(HandlerType.GET, "/health/ready", Access.OPEN, this::ready));
+                new Route(HandlerType.GET, "/health", RouteAccess.OPEN, this::health),
+                new Route(HandlerType.GET, "/health/live", RouteAccess.OPEN, this::live),
+                new Route(HandlerType.GET, "/health/ready", RouteAccess.OPEN, this::ready));
     }
 
     /**
@@ -40,27 +40,27 @@ record HealthResource(Node node, Monitoring monitoring, Reports reports, BackupT
      * recovering. Clients find the leader among their addresses by the name in this response.
      */
     private void live(Context ctx) {
-        ctx.header(Relay.NODE, node.nodeId());
-        Replies.success(ctx, json -> json.writeStringField("status", "live"));
+        ctx.header(HttpForwarder.NODE, node.nodeId());
+        HttpReplies.success(ctx, json -> json.writeStringField("status", "live"));
     }
 
     private void ready(Context ctx) {
         NodeStatus status = node.status();
         String cause = status.ready() ? node.unready() : status.cause();
         if (!status.ready() || !cause.isEmpty()) {
-            throw new Problem(
+            throw new HttpProblem(
                             status.state() == NodeStatus.State.DISK_FULL
-                                    ? Problem.Kind.DISK_FULL
-                                    : Problem.Kind.NOT_READY,
+                                    ? HttpProblem.Kind.DISK_FULL
+                                    : HttpProblem.Kind.NOT_READY,
                             cause)
                     .with("state", state(status))
                     .retryAfter(1);
         }
-        Replies.success(ctx, json -> json.writeStringField("status", "ready"));
+        HttpReplies.success(ctx, json -> json.writeStringField("status", "ready"));
     }
 
     private void health(Context ctx) {
-        Survey survey = reports.survey(monitoring.metrics().stats(), SHARD_PATIENCE);
+        LedgerStatusReport survey = reports.survey(monitoring.metrics().stats(), SHARD_PATIENCE);
         Stats stats = survey.stats();
         NodeStatus status = withBackup(withAlarm(withSigning(node.status(), stats)));
         boolean serving = status.readable() && stats != null;

@@ -4,10 +4,10 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.imports.ImportJson;
 import io.blockdb.imports.ImportTarget;
 import io.blockdb.imports.Importer;
-import io.blockdb.imports.ShownLines;
-import io.blockdb.imports.ShownLines.Outcome;
-import io.blockdb.rows.Layout;
-import io.blockdb.server.net.Shown;
+import io.blockdb.imports.ReportLineSelector;
+import io.blockdb.imports.ReportLineSelector.Outcome;
+import io.blockdb.rows.ImportLayout;
+import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -23,14 +23,14 @@ final class ImportReport {
     /** So many lines that fail are shown, and as many that are skipped. */
     private static final int SHOWN_MAX = 100;
 
-    private final Layout layout;
+    private final ImportLayout layout;
     private final Importer importer;
     private final List<Outcome> shown = new ArrayList<>();
     private final Map<String, Integer> counts = new HashMap<>();
     private List<String> gaps = List.of();
 
-    ImportReport(Layout layout, ImportTarget target, boolean skipUnchanged) throws IOException {
-        ShownLines lines = new ShownLines(this::keep);
+    ImportReport(ImportLayout layout, ImportTarget target, boolean skipUnchanged) throws IOException {
+        ReportLineSelector lines = new ReportLineSelector(this::keep);
         this.layout = layout;
         this.importer = new Importer(target, null, false, skipUnchanged, lines);
         layout.titles().forEach(lines::skipped);
@@ -40,7 +40,7 @@ final class ImportReport {
     private void keep(Outcome outcome) {
         if (counts.merge(outcome.action(), 1, Integer::sum) <= SHOWN_MAX) {
             shown.add(new Outcome(
-                    outcome.line(), outcome.action(), outcome.operation(), Shown.message(outcome.reason())));
+                    outcome.line(), outcome.action(), outcome.operation(), InputSanitizer.message(outcome.reason())));
         }
     }
 

@@ -5,21 +5,21 @@ import io.blockdb.rows.DataFormat;
 import io.blockdb.rows.FileOptions;
 import io.blockdb.rows.TypeOptions;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.EventBody;
-import io.blockdb.server.http.Problems;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.IngestBody;
+import io.blockdb.server.http.ProblemMapper;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.ledgers.Reports;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.ledgers.ReportService;
+import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.MemoryBudget;
-import io.blockdb.text.Counts;
+import io.blockdb.text.CountFormat;
 import io.blockdb.text.Sizes;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout how long the rehearsal may take
  */
-record ImportResource(Reports reports, ServerConfig.Limits limits, Duration timeout, MemoryBudget memory) {
+record ImportResource(ReportService reports, ServerConfig.Limits limits, Duration timeout, MemoryBudget memory) {
     private static final int FILE_BYTES_MAX = 8 << 20;
     private static final int NAME_LENGTH_MAX = 255;
 
@@ -62,9 +62,9 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
             "text/tab-separated-values");
 
     List<Route> routes() {
-        Handler reading = Body.ofAnyType(
-                bytesMax(), limits.bodyTimeout(), () -> Problem.invalid("the body arrived too slowly"), this::run);
-        return List.of(new Route(HandlerType.POST, "/api/v1/import", Access.WRITE, ctx -> {
+        Handler reading = RequestBodyReader.ofAnyType(
+                bytesMax(), limits.bodyTimeout(), () -> HttpProblem.invalid("the body arrived too slowly"), this::run);
+        return List.of(new Route(HandlerType.POST, "/api/v1/import", RouteAccess.WRITE, ctx -> {
             checkHeaders(ctx);
             reading.handle(ctx);
         }));
@@ -79,9 +79,9 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
                 .split(";", -1)[0]
                 .strip();
         if (!TYPES.contains(type.toLowerCase(Locale.ROOT))) {
-            throw new Problem(
-                    Problem.Kind.UNSUPPORTED_MEDIA_TYPE,
-                    "the file has the type '" + Shown.text(type)
+            throw new HttpProblem(
+                    HttpProblem.Kind.UNSUPPORTED_MEDIA_TYPE,
+                    "the file has the type '" + InputSanitizer.text(type)
                             + "': send the header Content-Type: application/octet-stream");
         }
         if (ctx.req().getContentLengthLong() > bytesMax()) {
@@ -89,37 +89,37 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
         }
     }
 
-    private Problem tooLong() {
+    private HttpProblem tooLong() {
         return FileImport.tooLarge("the file has more than " + Sizes.format(bytesMax()));
     }
 
     private void run(Context ctx) throws IOException {
         if (ctx.queryParam("table") == null) {
-            throw Problem.invalid("table is missing: name the table that takes the file");
+            throw HttpProblem.invalid("table is missing: name the table that takes the file");
         }
-        TableName table = Names.clientTable(ctx.queryParam("table"));
-        boolean dryRun = Asked.truth(ctx, "dry_run");
-        boolean skipFailed = Asked.truth(ctx, "skip_failed");
+        TableName table = NameValidator.clientTable(ctx.queryParam("table"));
+        boolean dryRun = HttpArguments.flag(ctx, "dry_run");
+        boolean skipFailed = HttpArguments.flag(ctx, "skip_failed");
         boolean skipUnchanged = skipsUnchanged(ctx.queryParam("unchanged"));
         FileOptions options = options(ctx);
         String name = name(ctx.queryParam("file"));
-        Targets.store(ctx).check(table, true);
+        LedgerResolver.store(ctx).check(table, true);
         byte[] file = unpacked(ctx);
         RequestMemory.of(ctx).countBodyAs((long) file.length + WORK_AS_BODY);
 
         BooleanSupplier retrySafe = () -> dryRun;
-        ctx.attribute(Problems.RETRY_SAFE, retrySafe);
+        ctx.attribute(ProblemMapper.RETRY_SAFE, retrySafe);
         try (MemoryBudget.Account values = memory.forRequest()) {
-            CallersDatabase db = new CallersDatabase(Asked.guard(ctx), reports, values);
+            GuardedImportDatabase db = new GuardedImportDatabase(HttpArguments.guard(ctx), reports, values);
             FileImport job = new FileImport(db, limits, name, file, options, table, skipUnchanged);
-            ImportReport rehearsed = job.rehearse(new Deadline(timeout));
+            ImportReport rehearsed = job.dryRun(new Deadline(timeout));
             if (!dryRun && !skipFailed && rehearsed.failed() > 0) {
-                throw Problem.invalid(Counts.format(rehearsed.failed(), "line")
+                throw HttpProblem.invalid(CountFormat.format(rehearsed.failed(), "line")
                         + " would fail, so nothing was written; skip_failed=true writes the others. The first is "
                         + rehearsed.firstFailure());
             }
             ImportReport report = dryRun ? rehearsed : job.write();
-            Replies.large(ctx, json -> {
+            HttpReplies.large(ctx, json -> {
                 json.writeBooleanField("dry_run", dryRun);
                 report.write(json);
             });
@@ -129,13 +129,13 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
     private byte[] unpacked(Context ctx) {
         byte[] text;
         try {
-            text = EventBody.text(ctx, bytesMax());
-        } catch (Problem problem) {
-            throw problem.kind() == Problem.Kind.TOO_LARGE ? tooLong() : problem;
+            text = IngestBody.text(ctx, bytesMax());
+        } catch (HttpProblem problem) {
+            throw problem.kind() == HttpProblem.Kind.TOO_LARGE ? tooLong() : problem;
         }
         // The reader would unpack it without a limit.
         if (text.length > 1 && text[0] == 0x1f && text[1] == (byte) 0x8b) {
-            throw Problem.invalid("the file is compressed twice: unpack it first");
+            throw HttpProblem.invalid("the file is compressed twice: unpack it first");
         }
         return text;
     }
@@ -143,14 +143,14 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
     /** The name without {@code .gz}, because the body is unpacked before it is read. */
     private static String name(@Nullable String given) {
         if (given != null && given.length() > NAME_LENGTH_MAX) {
-            throw Problem.invalid("file must be a name of at most " + NAME_LENGTH_MAX + " characters");
+            throw HttpProblem.invalid("file must be a name of at most " + NAME_LENGTH_MAX + " characters");
         }
         return given == null ? "the file" : given.replaceFirst("(?i)(\\.gz)+$", "");
     }
 
     private static boolean skipsUnchanged(@Nullable String given) {
         if (given != null && !given.equals("skip") && !given.equals("write")) {
-            throw Problem.invalid("unchanged must be write or skip, is '" + Shown.text(given) + "'");
+            throw HttpProblem.invalid("unchanged must be write or skip, is '" + InputSanitizer.text(given) + "'");
         }
         return "skip".equals(given);
     }
@@ -158,14 +158,14 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
     private static FileOptions options(Context ctx) throws IOException {
         String template = ctx.queryParam("key_template");
         if (template != null && template.chars().filter(c -> c == '{').count() > KEY_FIELDS_MAX) {
-            throw Problem.invalid("key_template may have at most " + KEY_FIELDS_MAX + " fields");
+            throw HttpProblem.invalid("key_template may have at most " + KEY_FIELDS_MAX + " fields");
         }
         String footer = ctx.queryParam("skip_footer");
         if (footer != null && !footer.equals(FileOptions.RECOGNIZED)) {
-            footer = Long.toString(Asked.number(ctx, "skip_footer", 0, FOOTER_ROWS_MAX, 0));
+            footer = Long.toString(HttpArguments.number(ctx, "skip_footer", 0, FOOTER_ROWS_MAX, 0));
         }
         String types = ctx.queryParam("type");
-        long headerLine = Asked.number(ctx, "header_line", 1, Integer.MAX_VALUE, 0);
+        long headerLine = HttpArguments.number(ctx, "header_line", 1, Integer.MAX_VALUE, 0);
         return new FileOptions(
                 format(ctx.queryParam("format")),
                 ctx.queryParam("key"),
@@ -175,14 +175,14 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
                 ctx.queryParam("encoding"),
                 headerLine == 0 ? null : headerLine,
                 ctx.queryParam("columns"),
-                Asked.truth(ctx, "pad"),
-                Asked.truth(ctx, "escapes"),
+                HttpArguments.flag(ctx, "pad"),
+                HttpArguments.flag(ctx, "escapes"),
                 new TypeOptions(
                         types == null
                                 ? List.of()
                                 : FileOptions.items("type", "a list such as amount=number,booked=date", types),
-                        Asked.truth(ctx, "decimal_comma"),
-                        Asked.truth(ctx, "decimal_point"),
+                        HttpArguments.flag(ctx, "decimal_comma"),
+                        HttpArguments.flag(ctx, "decimal_point"),
                         ctx.queryParam("date_format")),
                 footer);
     }
@@ -196,6 +196,6 @@ record ImportResource(Reports reports, ServerConfig.Limits limits, Duration time
                 return format;
             }
         }
-        throw Problem.invalid("format must be csv, tsv or jsonl, is '" + Shown.text(given) + "'");
+        throw HttpProblem.invalid("format must be csv, tsv or jsonl, is '" + InputSanitizer.text(given) + "'");
     }
 }

@@ -8,22 +8,22 @@ import io.blockdb.db.TablePolicy;
 import io.blockdb.input.InputException;
 import io.blockdb.input.KeyTemplate;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.EventBody;
-import io.blockdb.server.http.Problems;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.IngestBody;
+import io.blockdb.server.http.ProblemMapper;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.security.GuardedStore;
-import io.blockdb.service.At;
 import io.blockdb.service.Deadline;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.Moment;
+import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -54,14 +54,14 @@ record IngestResource(Executor answers, ServerConfig.Limits limits, Duration tim
 
     List<Route> routes() {
         return List.of(new Route(
-                HandlerType.POST, "/api/v1/ingest/{table}", Access.WRITE, EventBody.first(limits, this::ingest)));
+                HandlerType.POST, "/api/v1/ingest/{table}", RouteAccess.WRITE, IngestBody.first(limits, this::ingest)));
     }
 
     private void ingest(Context ctx) throws IOException {
-        GuardedStore store = Targets.store(ctx);
-        TableName table = Names.clientTable(ctx.pathParam("table"));
+        GuardedStore store = LedgerResolver.store(ctx);
+        TableName table = NameValidator.clientTable(ctx.pathParam("table"));
         KeyTemplate key = template(ctx.queryParam("key"));
-        TableName aside = aside(ctx.queryParam("refused"), table);
+        TableName aside = deadLetterTable(ctx.queryParam("refused"), table);
         store.check(table, true);
         if (aside != null) {
             store.check(aside, true);
@@ -69,35 +69,37 @@ record IngestResource(Executor answers, ServerConfig.Limits limits, Duration tim
                 store.check(table, false); // The refused lines would show which values are taken.
             }
         }
-        String author = Asked.guard(ctx).caller().id();
-        Refusals refusals = new Refusals(aside, table, author, limits);
-        EventReader reader = new EventReader(
-                EventBody.text(ctx, limits.bodySize()), table, key, limits, RequestMemory.of(ctx), refusals);
-        List<Event> events = reader.read();
+        String author = HttpArguments.guard(ctx).caller().id();
+        RejectedEvents refusals = new RejectedEvents(aside, table, author, limits);
+        IngestEventReader reader = new IngestEventReader(
+                IngestBody.text(ctx, limits.bodySize()), table, key, limits, RequestMemory.of(ctx), refusals);
+        List<IngestEvent> events = reader.read();
         int tombstones = reader.tombstones();
         if (aside == null) {
-            Ingestion.checkKeys(events, refusals);
+            IngestWriter.checkKeys(events, refusals);
         }
 
         BooleanSupplier always = () -> true;
-        ctx.attribute(Problems.RETRY_SAFE, always);
+        ctx.attribute(ProblemMapper.RETRY_SAFE, always);
         Deadline deadline = new Deadline(timeout);
-        Function<Refusals, Ingestion> start =
-                each -> new Ingestion(store, answers, limits, memory.forRequest(), deadline, each);
-        Ingestion good = start.apply(refusals);
-        Ingestion bad = start.apply(new Refusals(null, table, author, limits));
+        Function<RejectedEvents, IngestWriter> start =
+                each -> new IngestWriter(store, answers, limits, memory.forRequest(), deadline, each);
+        IngestWriter good = start.apply(refusals);
+        IngestWriter bad = start.apply(new RejectedEvents(null, table, author, limits));
         CompletableFuture<@Nullable Void> done = Task.start(() -> {
             if (!events.isEmpty() || !refusals.entries().isEmpty()) {
                 makeWriteOnce(store, aside == null ? List.of(table) : List.of(table, aside));
             }
             return good.run(events).thenCompose(written -> bad.run(refusals.entries()));
         });
-        ctx.future(() -> (Body.cameLate(ctx) ? done.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS) : done)
+        ctx.future(() -> (RequestBodyReader.cameLate(ctx)
+                        ? done.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                        : done)
                 .handle((nothing, failure) -> {
                     if (failure != null) {
                         throw new CompletionException(forShipper(Task.cause(failure)));
                     }
-                    Replies.success(ctx, json -> {
+                    HttpReplies.success(ctx, json -> {
                         json.writeStringField("table", table.toString());
                         good.write(json);
                         json.writeNumberField("tombstones", tombstones);
@@ -110,7 +112,7 @@ record IngestResource(Executor answers, ServerConfig.Limits limits, Duration tim
     /** A text with a brace is a template, and any other the name of a field. */
     private static KeyTemplate template(@Nullable String text) {
         if (text == null || text.isEmpty() || text.length() > TEMPLATE_LENGTH_MAX) {
-            throw Problem.invalid("key must be a field such as id, or a template such as {host}/{id}, of 1 to "
+            throw HttpProblem.invalid("key must be a field such as id, or a template such as {host}/{id}, of 1 to "
                     + TEMPLATE_LENGTH_MAX + " characters");
         }
         KeyTemplate template;
@@ -119,28 +121,28 @@ record IngestResource(Executor answers, ServerConfig.Limits limits, Duration tim
                     ? KeyTemplate.parse("key", text)
                     : KeyTemplate.ofField(text);
         } catch (InputException e) {
-            throw Problem.invalid(String.valueOf(e.getMessage()));
+            throw HttpProblem.invalid(String.valueOf(e.getMessage()));
         }
         if (template.parts().stream().anyMatch(KeyTemplate.Part::isLine)) {
-            throw Problem.invalid("key cannot have {#line}, because an event can have another line when it is sent"
+            throw HttpProblem.invalid("key cannot have {#line}, because an event can have another line when it is sent"
                     + " again: use fields of the event");
         }
         return template;
     }
 
     /** The table for refused events, or null. */
-    private static @Nullable TableName aside(@Nullable String name, TableName table) {
+    private static @Nullable TableName deadLetterTable(@Nullable String name, TableName table) {
         if (name == null) {
             return null;
         }
         TableName aside;
         try {
-            aside = Names.clientTable(name);
-        } catch (Problem problem) {
-            throw Problem.invalid("refused: " + problem.text());
+            aside = NameValidator.clientTable(name);
+        } catch (HttpProblem problem) {
+            throw HttpProblem.invalid("refused: " + problem.text());
         }
         if (aside.equals(table)) {
-            throw Problem.invalid("refused must name another table than '" + table + "'");
+            throw HttpProblem.invalid("refused must name another table than '" + table + "'");
         }
         return aside;
     }
@@ -170,20 +172,20 @@ record IngestResource(Executor answers, ServerConfig.Limits limits, Duration tim
     /**
      * Whether a table exists, by its declaration or by its entries. Then its policy never changes.
      *
-     * @throws Problem if it is versioned
+     * @throws HttpProblem if it is versioned
      */
     private static boolean isWriteOnce(GuardedStore store, TableName table) throws IOException {
         TableInfo known = store.table(table);
         if (!known.declared()) {
-            known = Task.await(store.read(At.NOW)).tables(false).stream()
+            known = Task.await(store.read(ReadPoint.NOW)).tables(false).stream()
                     .map(Moment.Table::info)
                     .filter(info -> info.name().equals(table))
                     .findAny()
                     .orElse(null);
         }
         if (known != null && known.policy() != TablePolicy.WRITE_ONCE) {
-            throw new Problem(
-                            Problem.Kind.CONFLICT,
+            throw new HttpProblem(
+                            HttpProblem.Kind.CONFLICT,
                             "table '" + table + "' is versioned, so an event that is sent again could replace a newer"
                                     + " one: use a write-once table, and put the event's version into its key")
                     .with("reason", "NOT_WRITE_ONCE");
@@ -194,9 +196,9 @@ record IngestResource(Executor answers, ServerConfig.Limits limits, Duration tim
     private Throwable forShipper(Throwable failure) {
         ErrorCode code = ErrorCode.of(failure);
         if (code == ErrorCode.LOCKED || code == ErrorCode.DEADLOCK) {
-            return new Problem(Problem.Kind.NOT_READY, "a transaction has locked a key: repeat the request")
+            return new HttpProblem(HttpProblem.Kind.NOT_READY, "a transaction has locked a key: repeat the request")
                     .retryAfter(1);
         }
-        return failure instanceof TimeoutException ? Problems.late(timeout.toMillis()) : failure;
+        return failure instanceof TimeoutException ? ProblemMapper.late(timeout.toMillis()) : failure;
     }
 }

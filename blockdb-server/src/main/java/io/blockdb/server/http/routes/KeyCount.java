@@ -1,6 +1,6 @@
 package io.blockdb.server.http.routes;
 
-import io.blockdb.service.Entries;
+import io.blockdb.service.ScanCursor;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +20,7 @@ record KeyCount(long keys, byte @Nullable [] next) {
      *
      * @param over whether the request's time is used up. Some keys are always counted, so that a listing makes progress
      */
-    static KeyCount of(Entries cursor, BooleanSupplier over) throws IOException {
+    static KeyCount of(ScanCursor cursor, BooleanSupplier over) throws IOException {
         long keys = 0;
         while (cursor.next()) {
             if (keys > 0 && keys % KEYS_BETWEEN_LOOKS == 0 && over.getAsBoolean()) {

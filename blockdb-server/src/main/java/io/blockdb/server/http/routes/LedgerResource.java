@@ -7,21 +7,21 @@ import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Receipt;
 import io.blockdb.proof.Wanted;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.Negotiation;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.ContentNegotiation;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
+import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
-import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.http.json.Records;
-import io.blockdb.server.ledgers.Endorsements;
-import io.blockdb.server.ledgers.Proofs;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.RecordJson;
+import io.blockdb.server.ledgers.EndorsementService;
+import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.ledgers.ProofService;
 import io.blockdb.server.ledgers.Prover;
-import io.blockdb.server.ledgers.Target;
-import io.blockdb.service.At;
+import io.blockdb.service.ReadPoint;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -35,87 +35,94 @@ import java.util.stream.Collectors;
  *
  * <p>Threading: any thread.
  */
-record LedgerResource(Targets targets, Reading reading, Proofs proofs, Endorsements endorsements) {
+record LedgerResource(
+        LedgerResolver targets, SnapshotRead reading, ProofService proofs, EndorsementService endorsements) {
     private static final String PATH = "/api/v1/ledger";
     static final String NOTE_TYPE = "text/plain; charset=utf-8";
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/api/v1/receipt/<key>", Access.READ, targets.key(this::receipt)),
-                new Route(HandlerType.GET, "/api/v1/tx/{tx_id}/receipt", Access.READ, this::bundle),
-                new Route(HandlerType.GET, PATH + "/receipt", Access.READ, targets.ledger(this::receiptBySequence)),
+                new Route(HandlerType.GET, "/api/v1/receipt/<key>", RouteAccess.READ, targets.key(this::receipt)),
+                new Route(HandlerType.GET, "/api/v1/tx/{tx_id}/receipt", RouteAccess.READ, this::bundle),
+                new Route(
+                        HandlerType.GET, PATH + "/receipt", RouteAccess.READ, targets.ledger(this::receiptBySequence)),
                 new Route(
                         HandlerType.GET,
                         PATH + "/checkpoint",
-                        Access.READ,
-                        List.of(Negotiation.TEXT),
+                        RouteAccess.READ,
+                        List.of(ContentNegotiation.TEXT),
                         targets.ledger(this::checkpoint)),
-                new Route(HandlerType.GET, PATH + "/checkpoints", Access.READ, this::checkpoints),
-                new Route(HandlerType.GET, PATH + "/consistency", Access.READ, targets.ledger(this::consistency)),
+                new Route(HandlerType.GET, PATH + "/checkpoints", RouteAccess.READ, this::checkpoints),
+                new Route(HandlerType.GET, PATH + "/consistency", RouteAccess.READ, targets.ledger(this::consistency)),
                 new Route(
                         HandlerType.GET,
                         PATH + "/keys",
-                        Access.READ,
-                        List.of(Negotiation.TEXT, Negotiation.JSON),
+                        RouteAccess.READ,
+                        List.of(ContentNegotiation.TEXT, ContentNegotiation.JSON),
                         targets.ledger(this::keys)),
                 new Route(
                         HandlerType.POST,
                         PATH + "/keys/rotate",
-                        Access.ADMIN,
-                        Body.small(targets.ledger(this::rotate))));
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.small(targets.ledger(this::rotate))));
     }
 
-    private void receipt(Context ctx, Target target) throws IOException {
-        TableName table = Asked.table(ctx);
-        byte[] key = Asked.key(ctx, Asked.encoding(ctx));
-        long sequence = Asked.number(ctx, "sequence", 0, Long.MAX_VALUE, -1);
-        boolean cosigned = Asked.truth(ctx, "cosigned");
+    private void receipt(Context ctx, LedgerTarget target) throws IOException {
+        TableName table = HttpArguments.table(ctx);
+        byte[] key = HttpArguments.key(ctx, HttpArguments.encoding(ctx));
+        long sequence = HttpArguments.number(ctx, "sequence", 0, Long.MAX_VALUE, -1);
+        boolean cosigned = HttpArguments.flag(ctx, "cosigned");
         Wanted wanted = wanted(ctx);
         // Who may have the receipt of a system table depends on the table.
-        At now = table.isSystem() ? Reading.current(ctx) : Reading.current(ctx).only(table, key);
+        ReadPoint now = table.isSystem()
+                ? SnapshotRead.current(ctx)
+                : SnapshotRead.current(ctx).only(table, key);
         reading.at(ctx, target, now, current -> {
             RequestMemory.of(ctx).awaitTurn();
             Receipt receipt = proofs.receipt(target, table, key, sequence, cosigned);
             if (receipt == null) {
                 throw EntryJson.notFound(key);
             }
-            Replies.bytes(
-                    ctx, Negotiation.JSON, endorsements.of(receipt, wanted).toJsonBytes());
+            HttpReplies.bytes(
+                    ctx,
+                    ContentNegotiation.JSON,
+                    endorsements.of(receipt, wanted).toJsonBytes());
         });
     }
 
-    private void receiptBySequence(Context ctx, Target target) throws IOException {
+    private void receiptBySequence(Context ctx, LedgerTarget target) throws IOException {
         long sequence = needed(ctx, "sequence", "name the entry's sequence number");
         Wanted wanted = wanted(ctx);
         RequestMemory.of(ctx).awaitTurn();
-        Receipt receipt = proofs.receipt(target, sequence, Asked.truth(ctx, "cosigned"));
-        Replies.bytes(ctx, Negotiation.JSON, endorsements.of(receipt, wanted).toJsonBytes());
+        Receipt receipt = proofs.receipt(target, sequence, HttpArguments.flag(ctx, "cosigned"));
+        HttpReplies.bytes(
+                ctx, ContentNegotiation.JSON, endorsements.of(receipt, wanted).toJsonBytes());
     }
 
     private static Wanted wanted(Context ctx) {
-        return new Wanted(Asked.truth(ctx, "witnessed"), Asked.truth(ctx, "stamped"));
+        return new Wanted(HttpArguments.flag(ctx, "witnessed"), HttpArguments.flag(ctx, "stamped"));
     }
 
     static long needed(Context ctx, String name, String advice) {
-        long number = Asked.number(ctx, name, 0, Long.MAX_VALUE, -1);
+        long number = HttpArguments.number(ctx, name, 0, Long.MAX_VALUE, -1);
         if (number < 0) {
-            throw Problem.invalid("the query parameter '" + name + "' is missing: " + advice);
+            throw HttpProblem.invalid("the query parameter '" + name + "' is missing: " + advice);
         }
         return number;
     }
 
     private void bundle(Context ctx) throws IOException {
         String id = ctx.pathParam("tx_id");
-        boolean cosigned = Asked.truth(ctx, "cosigned");
+        boolean cosigned = HttpArguments.flag(ctx, "cosigned");
         Wanted wanted = wanted(ctx);
         RequestMemory.of(ctx).awaitTurn();
-        Bundle bundle = endorsements.of(proofs.bundle(Asked.guard(ctx), id, cosigned), wanted);
-        Replies.bytes(ctx, Negotiation.JSON, bundle.toJson().getBytes(StandardCharsets.UTF_8));
+        Bundle bundle = endorsements.of(proofs.bundle(HttpArguments.guard(ctx), id, cosigned), wanted);
+        HttpReplies.bytes(ctx, ContentNegotiation.JSON, bundle.toJson().getBytes(StandardCharsets.UTF_8));
     }
 
-    private void checkpoint(Context ctx, Target target) throws IOException {
-        long atLeast = Asked.number(ctx, "at_least", 0, Long.MAX_VALUE, 0);
-        boolean cosigned = Asked.truth(ctx, "cosigned");
+    private void checkpoint(Context ctx, LedgerTarget target) throws IOException {
+        long atLeast = HttpArguments.number(ctx, "at_least", 0, Long.MAX_VALUE, 0);
+        boolean cosigned = HttpArguments.flag(ctx, "cosigned");
         Wanted wanted = wanted(ctx);
         Checkpoint checkpoint = wanted.any()
                 ? endorsements.checkpoint(target, atLeast, wanted)
@@ -124,24 +131,25 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs, Endorseme
     }
 
     private void checkpoints(Context ctx) throws IOException {
-        List<Prover.Signed> all = proofs.checkpoints(Asked.truth(ctx, "cosigned"));
-        Replies.success(ctx, json -> Records.byShard(json, "checkpoints", all));
+        List<Prover.Signed> all = proofs.checkpoints(HttpArguments.flag(ctx, "cosigned"));
+        HttpReplies.success(ctx, json -> RecordJson.byShard(json, "checkpoints", all));
     }
 
-    private void consistency(Context ctx, Target target) throws IOException {
+    private void consistency(Context ctx, LedgerTarget target) throws IOException {
         long from = needed(ctx, "from", "give the number of blocks of the older checkpoint");
-        long to = Asked.number(ctx, "to", 0, Long.MAX_VALUE, -1);
-        ctx.contentType(Negotiation.JSON).result(proofs.growth(target, from, to).toJson());
+        long to = HttpArguments.number(ctx, "to", 0, Long.MAX_VALUE, -1);
+        ctx.contentType(ContentNegotiation.JSON)
+                .result(proofs.growth(target, from, to).toJson());
     }
 
-    private void keys(Context ctx, Target target) throws IOException {
+    private void keys(Context ctx, LedgerTarget target) throws IOException {
         List<LedgerKey> keys = proofs.keys(target);
-        if (!Negotiation.prefersJson(ctx)) {
+        if (!ContentNegotiation.prefersJson(ctx)) {
             ctx.contentType(NOTE_TYPE)
                     .result(keys.stream().map(key -> key.key() + "\n").collect(Collectors.joining()));
             return;
         }
-        Replies.success(ctx, json -> {
+        HttpReplies.success(ctx, json -> {
             json.writeArrayFieldStart("keys");
             for (LedgerKey key : keys) {
                 json.writeStartObject();
@@ -160,11 +168,12 @@ record LedgerResource(Targets targets, Reading reading, Proofs proofs, Endorseme
         });
     }
 
-    private void rotate(Context ctx, Target target) throws IOException {
-        KeyRotation rotation = proofs.rotateKey(target, Asked.body(ctx, "lost").truth("lost", false));
-        Replies.success(ctx, json -> {
+    private void rotate(Context ctx, LedgerTarget target) throws IOException {
+        KeyRotation rotation =
+                proofs.rotateKey(target, HttpArguments.body(ctx, "lost").flag("lost", false));
+        HttpReplies.success(ctx, json -> {
             json.writeStringField("vkey", rotation.key().toString());
-            Records.field(json, "retired", rotation.retired());
+            RecordJson.field(json, "retired", rotation.retired());
             Receipt handover = rotation.handover();
             if (handover != null) {
                 json.writeFieldName("handover");

@@ -3,19 +3,19 @@ package io.blockdb.server.http.routes;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.ByteText;
+import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.ledgers.Target;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.ledgers.LedgerTarget;
 import io.blockdb.service.Deadline;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
-import io.blockdb.service.Scan;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -29,30 +29,31 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-record ScanResource(Targets targets, Reading reading) {
+record ScanResource(LedgerResolver targets, SnapshotRead reading) {
     /** How long one request may count. A large table takes several requests, so that none blocks a thread for long. */
     private static final Duration COUNTING = Duration.ofMillis(500);
 
     List<Route> routes() {
-        return List.of(new Route(HandlerType.GET, "/api/v1/scan", Access.READ, targets.all(this::scan)));
+        return List.of(new Route(HandlerType.GET, "/api/v1/scan", RouteAccess.READ, targets.all(this::scan)));
     }
 
-    private void scan(Context ctx, Target target) throws IOException {
-        TableName table = Asked.table(ctx);
-        ByteText encoding = Asked.encoding(ctx);
-        KeyRange range = Names.range(ctx::queryParam, encoding);
-        boolean counting = Asked.truth(ctx, "count");
+    private void scan(Context ctx, LedgerTarget target) throws IOException {
+        TableName table = HttpArguments.table(ctx);
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
+        KeyRange range = NameValidator.range(ctx::queryParam, encoding);
+        boolean counting = HttpArguments.flag(ctx, "count");
         if (counting && ctx.queryParam("limit") != null) {
-            throw Problem.invalid("limit cannot be combined with count, which counts every key");
+            throw HttpProblem.invalid("limit cannot be combined with count, which counts every key");
         }
-        int limit = counting ? Scan.MANY : reading.limit(ctx);
-        Detail detail = counting ? Detail.KEY : Reading.detail(ctx);
-        boolean reverse = Asked.truth(ctx, "reverse") && !counting;
-        boolean expired = Asked.truth(ctx, "expired");
+        int limit = counting ? StoreScan.MANY : reading.limit(ctx);
+        EntryDetail detail = counting ? EntryDetail.KEY : SnapshotRead.detail(ctx);
+        boolean reverse = HttpArguments.flag(ctx, "reverse") && !counting;
+        boolean expired = HttpArguments.flag(ctx, "expired");
         reading.page(ctx, target, page -> {
-            Scan scan = new Scan(table, rest(range, page.position(), reverse), detail, reverse, expired, limit);
-            try (Entries entries = page.moment().scan(scan)) {
-                Replies.large(ctx, json -> {
+            StoreScan scan =
+                    new StoreScan(table, rest(range, page.position(), reverse), detail, reverse, expired, limit);
+            try (ScanCursor entries = page.moment().scan(scan)) {
+                HttpReplies.large(ctx, json -> {
                     json.writeStringField("table", table.toString());
                     page.writeHead(json);
                     page.writeCursor(json, counting ? count(json, entries) : list(json, entries, scan, encoding));
@@ -72,7 +73,7 @@ record ScanResource(Targets targets, Reading reading) {
     }
 
     /** Writes the number of keys counted. Returns the first key that was not counted, or null. */
-    private static byte @Nullable [] count(JsonGenerator json, Entries entries) throws IOException {
+    private static byte @Nullable [] count(JsonGenerator json, ScanCursor entries) throws IOException {
         KeyCount counted = KeyCount.of(entries, new Deadline(COUNTING)::isOver);
         json.writeArrayFieldStart("entries");
         json.writeEndArray();
@@ -81,14 +82,14 @@ record ScanResource(Targets targets, Reading reading) {
     }
 
     /** Writes a page. Returns the first key of the next page, or null. */
-    private byte @Nullable [] list(JsonGenerator json, Entries entries, Scan scan, ByteText encoding)
+    private byte @Nullable [] list(JsonGenerator json, ScanCursor entries, StoreScan scan, JsonByteEncoding encoding)
             throws IOException {
         json.writeArrayFieldStart("entries");
         boolean more = entries.next();
         for (long count = 0, bytes = 0;
                 more && count < scan.expected() && bytes < reading.limits().pageSize();
                 count++) {
-            bytes += scan.detail() == Detail.KEY
+            bytes += scan.detail() == EntryDetail.KEY
                     ? EntryJson.listed(json, entries.key(), entries.sequence(), encoding)
                     : EntryJson.listed(json, entries.entry(), encoding);
             more = entries.next();

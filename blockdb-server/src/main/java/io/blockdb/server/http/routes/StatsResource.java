@@ -3,15 +3,15 @@ package io.blockdb.server.http.routes;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Options;
 import io.blockdb.db.Stats;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Negotiation;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.ContentNegotiation;
+import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.Records;
-import io.blockdb.server.ledgers.Reports;
-import io.blockdb.server.ledgers.Survey;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.json.RecordJson;
+import io.blockdb.server.ledgers.LedgerStatusReport;
+import io.blockdb.server.ledgers.ReportService;
+import io.blockdb.server.metrics.LastCheckpointTime;
 import io.blockdb.server.metrics.Metrics;
-import io.blockdb.server.metrics.SignedAt;
 import io.blockdb.server.metrics.TimeSummary;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
@@ -28,38 +28,38 @@ import java.util.Objects;
  *
  * <p>Threading: any thread.
  */
-record StatsResource(Node node, Monitoring monitoring, Reports reports) {
+record StatsResource(Node node, MonitoringSources monitoring, ReportService reports) {
     private static final Duration SHARD_PATIENCE = Duration.ofSeconds(5);
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, "/stats", Access.READ, this::stats),
-                new Route(HandlerType.GET, "/metrics", Access.READ, this::metrics));
+                new Route(HandlerType.GET, "/stats", RouteAccess.READ, this::stats),
+                new Route(HandlerType.GET, "/metrics", RouteAccess.READ, this::metrics));
     }
 
-    private Survey survey() throws IOException {
+    private LedgerStatusReport survey() throws IOException {
         Stats stats = monitoring.metrics().stats();
         // If there are none yet, the node's exception says why.
         return reports.survey(stats == null ? node.stats() : stats, SHARD_PATIENCE);
     }
 
     private void stats(Context ctx) throws IOException {
-        Survey survey = survey();
+        LedgerStatusReport survey = survey();
         Stats stats = Objects.requireNonNull(survey.stats());
-        Replies.success(ctx, json -> {
+        HttpReplies.success(ctx, json -> {
             json.writeObjectFieldStart("config");
             config(json, stats);
             json.writeEndObject();
             json.writeObjectFieldStart("storage");
             ledger(json, stats);
-            StorageFigures.storage(json, stats);
+            StorageStatsJson.storage(json, stats);
             json.writeEndObject();
             json.writeObjectFieldStart("operations");
             RequestCounts.write(json, monitoring.metrics().requests());
-            StorageFigures.upkeep(json, stats);
+            StorageStatsJson.maintenance(json, stats);
             json.writeEndObject();
             if (!survey.shards().isEmpty()) {
-                Records.field(json, "shards", survey.shards());
+                RecordJson.field(json, "shards", survey.shards());
             }
         });
     }
@@ -84,36 +84,36 @@ record StatsResource(Node node, Monitoring monitoring, Reports reports) {
         json.writeNumberField("head_timestamp", stats.headTimestamp());
         json.writeNumberField("synced_blocks", stats.syncedBlocks());
         json.writeNumberField("signed_blocks", stats.signedBlocks());
-        json.writePOJOField("signed_at", SignedAt.micros(stats));
+        json.writePOJOField("signed_at", LastCheckpointTime.micros(stats));
         json.writeStringField("signing_problem", stats.signingProblem());
         json.writeNumberField("tables", stats.tables());
-        Records.field(json, "recovery", stats.recoveryNotes());
+        RecordJson.field(json, "recovery", stats.recoveryNotes());
     }
 
     private void metrics(Context ctx) throws IOException {
         ctx.res().addHeader("Vary", "Accept");
-        Negotiation.check(ctx, List.of("text/plain", "application/json", "application/openmetrics-text"));
-        if (!Negotiation.prefersJson(ctx)) {
+        ContentNegotiation.check(ctx, List.of("text/plain", "application/json", "application/openmetrics-text"));
+        if (!ContentNegotiation.prefersJson(ctx)) {
             ctx.contentType(Metrics.CONTENT_TYPE).result(monitoring.metrics().scrape());
             return;
         }
-        Survey survey = survey();
+        LedgerStatusReport survey = survey();
         Stats stats = Objects.requireNonNull(survey.stats());
         ClusterStatus cluster = node.cluster();
-        Replies.success(ctx, json -> {
+        HttpReplies.success(ctx, json -> {
             json.writeObjectFieldStart("operations");
             RequestCounts.write(json, monitoring.metrics().requests());
-            StorageFigures.upkeep(json, stats);
+            StorageStatsJson.maintenance(json, stats);
             json.writeEndObject();
             json.writeObjectFieldStart("performance");
             json.writeNumberField("uptime_seconds", monitoring.uptime().toSeconds());
             for (Map.Entry<String, TimeSummary> stage :
                     monitoring.metrics().stages().entrySet()) {
-                Records.field(json, stage.getKey(), stage.getValue());
+                RecordJson.field(json, stage.getKey(), stage.getValue());
             }
             json.writeEndObject();
             json.writeObjectFieldStart("storage");
-            StorageFigures.storage(json, stats);
+            StorageStatsJson.storage(json, stats);
             json.writeEndObject();
             json.writeObjectFieldStart("cluster");
             json.writeStringField("node_id", cluster.nodeId());
@@ -122,7 +122,7 @@ record StatsResource(Node node, Monitoring monitoring, Reports reports) {
             json.writeNumberField("members", cluster.members().size());
             json.writeEndObject();
             if (!survey.shards().isEmpty()) {
-                Records.field(json, "shards", survey.shards());
+                RecordJson.field(json, "shards", survey.shards());
             }
         });
     }

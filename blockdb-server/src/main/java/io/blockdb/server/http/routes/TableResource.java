@@ -7,15 +7,15 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.RetentionRule;
 import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.Route;
+import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.JsonBody;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.ledgers.Target;
+import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.ledgers.LedgerTarget;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Moment;
 import io.blockdb.service.TableDefinitions;
@@ -32,23 +32,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-record TableResource(Targets targets, Reading reading) {
+record TableResource(LedgerResolver targets, SnapshotRead reading) {
     List<Route> routes() {
-        Handler alter = Body.small(TableResource::alter);
+        Handler alter = RequestBodyReader.small(TableResource::alter);
         return List.of(
-                new Route(HandlerType.GET, "/api/v1/tables", Access.READ, targets.all(this::list)),
-                new Route(HandlerType.POST, "/api/v1/tables", Access.ADMIN, Body.small(TableResource::create)),
-                new Route(HandlerType.PATCH, "/api/v1/tables/{name}", Access.ADMIN, alter),
+                new Route(HandlerType.GET, "/api/v1/tables", RouteAccess.READ, targets.all(this::list)),
+                new Route(
+                        HandlerType.POST,
+                        "/api/v1/tables",
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.small(TableResource::create)),
+                new Route(HandlerType.PATCH, "/api/v1/tables/{name}", RouteAccess.ADMIN, alter),
                 // For clients without PATCH, such as the JDK's HttpURLConnection.
-                new Route(HandlerType.POST, "/api/v1/tables/{name}", Access.ADMIN, alter));
+                new Route(HandlerType.POST, "/api/v1/tables/{name}", RouteAccess.ADMIN, alter));
     }
 
-    private void list(Context ctx, Target target) throws IOException {
-        boolean sizes = Asked.truth(ctx, "sizes");
+    private void list(Context ctx, LedgerTarget target) throws IOException {
+        boolean sizes = HttpArguments.flag(ctx, "sizes");
         reading.page(
                 ctx,
                 target,
-                page -> Replies.success(ctx, json -> {
+                page -> HttpReplies.success(ctx, json -> {
                     page.writeHead(json);
                     json.writeNumberField("entries", page.moment().entries());
                     json.writeArrayFieldStart("tables");
@@ -91,28 +95,28 @@ record TableResource(Targets targets, Reading reading) {
     }
 
     private static void create(Context ctx) throws IOException {
-        GuardedStore store = Targets.store(ctx);
-        JsonBody body = Asked.body(ctx, "name", "policy", "erasable", "keep", "erase_after", "proved");
-        TableName name = Names.clientTable(body.needed("name"));
+        GuardedStore store = LedgerResolver.store(ctx);
+        JsonBody body = HttpArguments.body(ctx, "name", "policy", "erasable", "keep", "erase_after", "proved");
+        TableName name = NameValidator.clientTable(body.requiredText("name"));
         String policyText = body.text("policy");
         TablePolicy policy = policyText == null ? TablePolicy.WRITE_ONCE : TablePolicy.parse(policyText);
-        boolean erasable = body.truth("erasable", false);
+        boolean erasable = body.flag("erasable", false);
         Commit commit = store.define(
                 TableDefinitions.create(
                         new Operation.CreateTable(name, policy, erasable),
                         period(body, "keep"),
                         period(body, "erase_after"),
-                        body.truth("proved", false)),
+                        body.flag("proved", false)),
                 "");
         answer(ctx.status(commit.existing() ? 200 : 201), name, policy, erasable, commit);
     }
 
     private static void alter(Context ctx) throws IOException {
-        GuardedStore store = Targets.store(ctx);
-        JsonBody body = Asked.body(ctx, "erasable", "keep", "erase_after", "proved");
-        TableName name = Names.clientTable(ctx.pathParam("name"));
-        Boolean erasable = body.has("erasable") ? body.truth("erasable", false) : null;
-        Boolean proved = body.has("proved") ? body.truth("proved", false) : null;
+        GuardedStore store = LedgerResolver.store(ctx);
+        JsonBody body = HttpArguments.body(ctx, "erasable", "keep", "erase_after", "proved");
+        TableName name = NameValidator.clientTable(ctx.pathParam("name"));
+        Boolean erasable = body.has("erasable") ? body.flag("erasable", false) : null;
+        Boolean proved = body.has("proved") ? body.flag("proved", false) : null;
         Commit commit = store.define(
                 TableDefinitions.alter(name, erasable, period(body, "keep"), period(body, "erase_after"), proved), "");
         TableInfo info = store.table(name);
@@ -125,9 +129,9 @@ record TableResource(Targets targets, Reading reading) {
 
     private static void answer(Context ctx, TableName name, TablePolicy policy, boolean erasable, Commit commit)
             throws IOException {
-        RetentionRule rule = Targets.store(ctx).retention(name);
-        boolean proved = Targets.store(ctx).isProved(name);
-        Replies.success(ctx, json -> {
+        RetentionRule rule = LedgerResolver.store(ctx).retention(name);
+        boolean proved = LedgerResolver.store(ctx).isProved(name);
+        HttpReplies.success(ctx, json -> {
             table(json, name, policy, erasable, rule, proved);
             EntryJson.commit(json, commit);
         });

@@ -9,30 +9,30 @@ import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.LongJson;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.Route;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.StreamingJsonResponse;
 import io.blockdb.server.http.TablePaths;
-import io.blockdb.server.http.json.ByteText;
 import io.blockdb.server.http.json.EntryJson;
+import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.Json;
 import io.blockdb.server.http.json.JsonBody;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.http.json.WriteRequest;
 import io.blockdb.server.http.json.WriteRequest.Write;
-import io.blockdb.server.ledgers.Target;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.security.ForbiddenException;
 import io.blockdb.server.security.GuardedStore;
-import io.blockdb.service.At;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.Moment;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -51,40 +51,44 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any thread.
  */
 public final class TableRoutes {
-    private final Targets targets;
-    private final Reading reading;
+    private final LedgerResolver targets;
+    private final SnapshotRead read;
     private final WriteResource writes;
     private final ServerConfig.Limits limits;
 
     /** Tables that have entries, but were never created. No table goes away again. */
     private final Set<TableName> used = ConcurrentHashMap.newKeySet();
 
-    TableRoutes(Targets targets, Reading reading, WriteResource writes) {
+    TableRoutes(LedgerResolver targets, SnapshotRead read, WriteResource writes) {
         this.targets = targets;
-        this.reading = reading;
+        this.read = read;
         this.writes = writes;
-        this.limits = reading.limits();
+        this.limits = read.limits();
     }
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.PUT, TablePaths.KEY, Access.WRITE, Body.first(limits, this::put)),
-                new Route(HandlerType.DELETE, TablePaths.KEY, Access.WRITE, this::delete),
-                new Route(HandlerType.GET, TablePaths.KEY, Access.READ, targets.key(this::get)),
-                new Route(HandlerType.GET, TablePaths.STORE, Access.READ, targets.all(this::store)),
-                new Route(HandlerType.GET, TablePaths.KEYS, Access.READ, targets.all(this::keys)),
                 new Route(
-                        HandlerType.POST, TablePaths.KEYS, Access.READ, Body.first(limits, targets.all(this::values))));
+                        HandlerType.PUT, TablePaths.KEY, RouteAccess.WRITE, RequestBodyReader.first(limits, this::put)),
+                new Route(HandlerType.DELETE, TablePaths.KEY, RouteAccess.WRITE, this::delete),
+                new Route(HandlerType.GET, TablePaths.KEY, RouteAccess.READ, targets.key(this::get)),
+                new Route(HandlerType.GET, TablePaths.STORE, RouteAccess.READ, targets.all(this::store)),
+                new Route(HandlerType.GET, TablePaths.KEYS, RouteAccess.READ, targets.all(this::keys)),
+                new Route(
+                        HandlerType.POST,
+                        TablePaths.KEYS,
+                        RouteAccess.READ,
+                        RequestBodyReader.first(limits, targets.all(this::values))));
     }
 
     private void put(Context ctx) throws IOException {
-        ByteText encoding = Asked.encoding(ctx);
-        byte[] key = Names.checkedKey(Asked.key(ctx, encoding), "the key", limits.keySize());
-        String text = Asked.body(ctx, "value").needed("value");
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
+        byte[] key = NameValidator.checkedKey(HttpArguments.key(ctx, encoding), "the key", limits.keySize());
+        String text = HttpArguments.body(ctx, "value").requiredText("value");
         byte[] value = WriteRequest.checkedValue(encoding.decode("the value", text), "", limits);
         byte @Nullable [] unused = WriteResource.requestId(ctx);
-        TableName table = Asked.table(ctx);
-        GuardedStore store = Targets.store(ctx);
+        TableName table = HttpArguments.table(ctx);
+        GuardedStore store = LedgerResolver.store(ctx);
         store.check(table, true);
         if (!exists(store, table)) {
             create(store, table);
@@ -93,8 +97,8 @@ public final class TableRoutes {
     }
 
     private void delete(Context ctx) throws IOException {
-        ByteText encoding = Asked.encoding(ctx);
-        write(ctx, new Write(Asked.table(ctx), Asked.key(ctx, encoding), null, encoding, 0, 0, null));
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
+        write(ctx, new Write(HttpArguments.table(ctx), HttpArguments.key(ctx, encoding), null, encoding, 0, 0, null));
     }
 
     private void write(Context ctx, Write write) throws IOException {
@@ -109,7 +113,7 @@ public final class TableRoutes {
                 || store.table(table).declared()) {
             return true;
         }
-        boolean found = Task.await(store.read(At.NOW)).tables(false).stream()
+        boolean found = Task.await(store.read(ReadPoint.NOW)).tables(false).stream()
                 .anyMatch(each -> each.info().name().equals(table));
         if (found) {
             used.add(table);
@@ -130,57 +134,59 @@ public final class TableRoutes {
         }
     }
 
-    private void get(Context ctx, Target target) throws IOException {
-        TableName table = Asked.table(ctx);
-        ByteText encoding = Asked.encoding(ctx);
-        byte[] key = Asked.key(ctx, encoding);
-        reading.key(ctx, target, table, key, moment -> {
-            byte[] value = EntryJson.value(key, moment.get(table, key, Detail.VALUE));
+    private void get(Context ctx, LedgerTarget target) throws IOException {
+        TableName table = HttpArguments.table(ctx);
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
+        byte[] key = HttpArguments.key(ctx, encoding);
+        read.key(ctx, target, table, key, moment -> {
+            byte[] value = EntryJson.value(key, moment.get(table, key, EntryDetail.VALUE));
             check(encoding, key, value);
-            LongJson.object(ctx, (json, full) -> {
+            StreamingJsonResponse.object(ctx, (json, full) -> {
                 EntryJson.bytes(json, "value", value, encoding);
                 return false;
             });
         });
     }
 
-    private void store(Context ctx, Target target) throws IOException {
-        ByteText encoding = Asked.encoding(ctx);
+    private void store(Context ctx, LedgerTarget target) throws IOException {
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         Item item = (json, entries) -> write(json, encoding, entries.entry().revision());
-        reading.at(
+        read.at(
                 ctx,
                 target,
-                Reading.current(ctx),
-                moment -> LongJson.object(ctx, new Listing(moment, Asked.table(ctx), Detail.VALUE, item)));
+                SnapshotRead.current(ctx),
+                moment -> StreamingJsonResponse.object(
+                        ctx, new Listing(moment, HttpArguments.table(ctx), EntryDetail.VALUE, item)));
     }
 
-    private void keys(Context ctx, Target target) throws IOException {
-        ByteText encoding = Asked.encoding(ctx);
+    private void keys(Context ctx, LedgerTarget target) throws IOException {
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         Item item = (json, entries) -> {
             check(encoding, entries.key(), null);
             encoding.write(json, entries.key());
         };
-        reading.at(
+        read.at(
                 ctx,
                 target,
-                Reading.current(ctx),
-                moment -> LongJson.array(ctx, new Listing(moment, Asked.table(ctx), Detail.KEY, item)));
+                SnapshotRead.current(ctx),
+                moment -> StreamingJsonResponse.array(
+                        ctx, new Listing(moment, HttpArguments.table(ctx), EntryDetail.KEY, item)));
     }
 
-    private void values(Context ctx, Target target) throws IOException {
-        ByteText encoding = Asked.encoding(ctx);
-        TableName table = Asked.table(ctx);
-        List<byte[]> asked = JsonBody.listOf(Body.of(ctx), limits.batchOperations()).stream()
-                .map(key -> Names.checkedKey(encoding.decode("a key", key), "a key"))
+    private void values(Context ctx, LedgerTarget target) throws IOException {
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
+        TableName table = HttpArguments.table(ctx);
+        List<byte[]> asked = JsonBody.listOf(RequestBodyReader.of(ctx), limits.batchOperations()).stream()
+                .map(key -> NameValidator.checkedKey(encoding.decode("a key", key), "a key"))
                 .toList();
         Iterator<byte[]> keys = asked.iterator();
-        reading.at(
+        read.at(
                 ctx,
                 target,
-                Reading.current(ctx).only(table, asked),
-                moment -> LongJson.object(ctx, (json, full) -> {
+                SnapshotRead.current(ctx).only(table, asked),
+                moment -> StreamingJsonResponse.object(ctx, (json, full) -> {
                     while (keys.hasNext() && !full.getAsBoolean()) {
-                        Entry entry = moment.get(table, keys.next(), Detail.VALUE);
+                        Entry entry = moment.get(table, keys.next(), EntryDetail.VALUE);
                         if (entry != null) {
                             write(json, encoding, entry.revision());
                         }
@@ -190,38 +196,39 @@ public final class TableRoutes {
     }
 
     /** Writes an entry as a field. An erased value is null. */
-    private static void write(JsonGenerator json, ByteText encoding, Revision revision) throws IOException {
+    private static void write(JsonGenerator json, JsonByteEncoding encoding, Revision revision) throws IOException {
         check(encoding, revision.key(), revision.value());
         EntryJson.bytes(json, encoding.show(revision.key()), revision.value(), encoding);
     }
 
     /** Refuses bytes that are not text: these answers have no place to say that a single one is in base64. */
-    private static void check(ByteText encoding, byte[] key, byte @Nullable [] value) {
-        if (encoding.able(key, value) != encoding) {
-            throw new Problem(
-                    Problem.Kind.NOT_ACCEPTABLE,
-                    "key '" + Shown.key(key) + "' or its value is not text in UTF-8: add encoding=base64 to the query"
+    private static void check(JsonByteEncoding encoding, byte[] key, byte @Nullable [] value) {
+        if (encoding.orBase64(key, value) != encoding) {
+            throw new HttpProblem(
+                    HttpProblem.Kind.NOT_ACCEPTABLE,
+                    "key '" + InputSanitizer.key(key)
+                            + "' or its value is not text in UTF-8: add encoding=base64 to the query"
                             + " to get all keys and values in base64");
         }
     }
 
     /** Writes the entry that a listing is at. */
     private interface Item {
-        void write(JsonGenerator json, Entries entries) throws IOException;
+        void write(JsonGenerator json, ScanCursor entries) throws IOException;
     }
 
     /** The keys of a table, in parts. Between them, nothing is held open. */
-    private static final class Listing implements LongJson.Items {
+    private static final class Listing implements StreamingJsonResponse.Items {
         private final Moment moment;
         private final TableName table;
-        private final Detail detail;
+        private final EntryDetail detail;
         private final Item item;
         private byte @Nullable [] next;
 
         /** About how many keys fill a part. */
-        private int expected = Scan.MANY;
+        private int expected = StoreScan.MANY;
 
-        Listing(Moment moment, TableName table, Detail detail, Item item) {
+        Listing(Moment moment, TableName table, EntryDetail detail, Item item) {
             this.moment = moment;
             this.table = table;
             this.detail = detail;
@@ -230,8 +237,8 @@ public final class TableRoutes {
 
         @Override
         public boolean write(JsonGenerator json, BooleanSupplier full) throws IOException {
-            try (Entries entries =
-                    moment.scan(new Scan(table, KeyRange.between(next, null), detail, false, false, expected))) {
+            try (ScanCursor entries =
+                    moment.scan(new StoreScan(table, KeyRange.between(next, null), detail, false, false, expected))) {
                 boolean more = entries.next();
                 for (expected = 0; more && !full.getAsBoolean(); expected++) {
                     item.write(json, entries);

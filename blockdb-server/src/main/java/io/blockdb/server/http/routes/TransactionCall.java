@@ -57,7 +57,7 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
     }
 
     /** A call with the id of the principal that makes it. The members have the same principals. */
-    record Sent(String principal, TransactionCall call) {}
+    record ForwardedCall(String principal, TransactionCall call) {}
 
     byte[] encode(Caller caller) {
         return bytes(out -> {
@@ -69,7 +69,7 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
         });
     }
 
-    static Sent decode(byte[] bytes) throws IOException {
+    static ForwardedCall decode(byte[] bytes) throws IOException {
         DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
         String principal = in.readUTF();
         String action = in.readUTF();
@@ -77,20 +77,20 @@ record TransactionCall(Action action, String id, byte[] body, String request) {
             Action known = Action.valueOf(action);
             String id = in.readUTF();
             String request = in.readUTF();
-            return new Sent(principal, new TransactionCall(known, id, in.readAllBytes(), request));
+            return new ForwardedCall(principal, new TransactionCall(known, id, in.readAllBytes(), request));
         } catch (IllegalArgumentException e) {
             throw new IOException("this member does not know the request " + action + ": update it", e);
         }
     }
 
-    private interface Writing {
+    private interface CallEncoder {
         void to(DataOutputStream out) throws IOException;
     }
 
-    private static byte[] bytes(Writing writing) {
+    private static byte[] bytes(CallEncoder encoder) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            writing.to(out);
+            encoder.to(out);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,22 +1,22 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.Negotiation;
-import io.blockdb.server.http.Problems;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.ContentNegotiation;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.ProblemMapper;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.RequestIds;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.routes.TransactionCall.Action;
 import io.blockdb.server.http.routes.TransactionCall.Answer;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.node.Node;
-import io.blockdb.server.security.Gate;
-import io.blockdb.server.security.Guard;
-import io.blockdb.server.security.RequestFacts;
+import io.blockdb.server.security.AccessGuard;
+import io.blockdb.server.security.CallerAuthenticator;
+import io.blockdb.server.security.RequestMetadata;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.Task;
@@ -39,33 +39,38 @@ final class TransactionResource {
     private static final String PATH = "/api/v1/tx";
 
     private final Node node;
-    private final Gate gate;
+    private final CallerAuthenticator authenticator;
     private final boolean enabled;
     private final ServerConfig.Limits limits;
-    private final TransactionCalls calls;
+    private final TransactionCallHandler calls;
 
-    /** @param gate knows the principals for which other members ask */
-    TransactionResource(ServerConfig config, Node node, Gate gate, OpenTransactions transactions) {
+    /** @param authenticator knows the principals for which other members ask */
+    TransactionResource(
+            ServerConfig config, Node node, CallerAuthenticator authenticator, OpenTransactions transactions) {
         this.node = node;
-        this.gate = gate;
+        this.authenticator = authenticator;
         this.enabled = config.cluster().enableTransactions();
         this.limits = config.limits();
-        this.calls = new TransactionCalls(
+        this.calls = new TransactionCallHandler(
                 transactions, node.nodeId(), limits, config.cluster().transactionTimeout());
         node.answerWith(this::answerMember);
     }
 
     List<Route> routes() {
         List<Route> routes = new ArrayList<>();
-        routes.add(new Route(HandlerType.POST, PATH, Access.WRITE, Body.small(withBody(Action.BEGIN))));
-        routes.add(new Route(HandlerType.GET, PATH + "/{tx_id}", Access.WRITE, withoutBody(Action.STATE)));
-        routes.add(new Route(HandlerType.GET, "/cluster/locks", Access.ADMIN, withoutBody(Action.LOCKS)));
+        routes.add(
+                new Route(HandlerType.POST, PATH, RouteAccess.WRITE, RequestBodyReader.small(withBody(Action.BEGIN))));
+        routes.add(new Route(HandlerType.GET, PATH + "/{tx_id}", RouteAccess.WRITE, withoutBody(Action.STATE)));
+        routes.add(new Route(HandlerType.GET, "/cluster/locks", RouteAccess.ADMIN, withoutBody(Action.LOCKS)));
         for (Action action : List.of(Action.GET, Action.SCAN, Action.PUT, Action.DELETE)) {
             routes.add(new Route(
-                    HandlerType.POST, path("{tx_id}", action), Access.WRITE, Body.first(limits, withBody(action))));
+                    HandlerType.POST,
+                    path("{tx_id}", action),
+                    RouteAccess.WRITE,
+                    RequestBodyReader.first(limits, withBody(action))));
         }
         for (Action action : List.of(Action.COMMIT, Action.ROLLBACK)) {
-            routes.add(new Route(HandlerType.POST, path("{tx_id}", action), Access.WRITE, withoutBody(action)));
+            routes.add(new Route(HandlerType.POST, path("{tx_id}", action), RouteAccess.WRITE, withoutBody(action)));
         }
         return routes;
     }
@@ -75,7 +80,7 @@ final class TransactionResource {
     }
 
     private Handler withBody(Action action) {
-        return ctx -> answer(ctx, action, Body.of(ctx));
+        return ctx -> answer(ctx, action, RequestBodyReader.of(ctx));
     }
 
     private Handler withoutBody(Action action) {
@@ -84,29 +89,29 @@ final class TransactionResource {
 
     private void answer(Context ctx, Action action, byte[] body) throws IOException {
         if (!enabled) {
-            throw new Problem(
-                    Problem.Kind.FORBIDDEN,
+            throw new HttpProblem(
+                    HttpProblem.Kind.FORBIDDEN,
                     "this server has no transactions over several requests: see cluster.enable_transactions");
         }
         String id = ctx.pathParamMap().getOrDefault("tx_id", "");
         TransactionCall call = new TransactionCall(action, id, body, RequestIds.of(ctx));
-        Replies.when(ctx, route(Asked.guard(ctx), call), answer -> {
+        HttpReplies.when(ctx, route(HttpArguments.guard(ctx), call), answer -> {
             if (answer.retryAfterSeconds() > 0) {
                 ctx.header("Retry-After", Integer.toString(answer.retryAfterSeconds()));
             }
-            Replies.bytes(
+            HttpReplies.bytes(
                     ctx.status(answer.status()),
-                    answer.status() < 400 ? Negotiation.JSON : Problems.TYPE,
+                    answer.status() < 400 ? ContentNegotiation.JSON : ProblemMapper.TYPE,
                     answer.body());
         });
     }
 
     /** Has the member answer that has the transaction. That member does not see the credential, so it is confirmed here. */
-    private CompletableFuture<Answer> route(Guard guard, TransactionCall call) {
+    private CompletableFuture<Answer> route(AccessGuard guard, TransactionCall call) {
         boolean ofLeader = call.action() == Action.BEGIN || call.action() == Action.LOCKS;
         String holder = ofLeader ? node.leaderId() : OpenTransactions.holder(call.id());
         if (holder == null) {
-            throw OpenTransactions.unknown(Shown.text(call.id()));
+            throw OpenTransactions.unknown(InputSanitizer.text(call.id()));
         }
         if (holder.isEmpty() || holder.equals(node.nodeId())) {
             return calls.answer(guard, call);
@@ -121,24 +126,26 @@ final class TransactionResource {
     /** Answers a member that has passed on a request. */
     private CompletableFuture<byte[]> answerMember(byte[] question) {
         return Task.start(() -> {
-            TransactionCall.Sent sent = TransactionCall.decode(question);
+            TransactionCall.ForwardedCall sent = TransactionCall.decode(question);
             TransactionCall call = sent.call();
-            RequestFacts facts =
-                    new RequestFacts(call.request(), "POST", path(call.id(), call.action()), "member", null);
-            Guard guard = gate.guard(
-                    facts, gate.passedOn(sent.principal()), calls.transactions().threads());
+            RequestMetadata facts =
+                    new RequestMetadata(call.request(), "POST", path(call.id(), call.action()), "member", null);
+            AccessGuard guard = authenticator.guard(
+                    facts,
+                    authenticator.forwardedCaller(sent.principal()),
+                    calls.transactions().threads());
             return calls.answer(guard, call)
                     .exceptionally(failure -> refusal(facts, sent.principal(), failure))
                     .thenApply(Answer::encode);
         });
     }
 
-    private Answer refusal(RequestFacts facts, String principal, Throwable failure) {
-        Problem problem = Problems.of(failure, facts.id());
+    private Answer refusal(RequestMetadata facts, String principal, Throwable failure) {
+        HttpProblem problem = ProblemMapper.of(failure, facts.id());
         int status = problem.kind().status();
-        if (problem.kind() == Problem.Kind.FORBIDDEN || problem.kind() == Problem.Kind.UNAUTHORIZED) {
-            gate.trail().refused(facts, status, principal, problem.text());
+        if (problem.kind() == HttpProblem.Kind.FORBIDDEN || problem.kind() == HttpProblem.Kind.UNAUTHORIZED) {
+            authenticator.trail().refused(facts, status, principal, problem.text());
         }
-        return new Answer(status, problem.retryAfterSeconds(), Problems.body(problem, status, facts.path()));
+        return new Answer(status, problem.retryAfterSeconds(), ProblemMapper.body(problem, status, facts.path()));
     }
 }

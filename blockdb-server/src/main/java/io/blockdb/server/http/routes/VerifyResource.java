@@ -6,18 +6,18 @@ import io.blockdb.db.RootClaim;
 import io.blockdb.db.ShardReport;
 import io.blockdb.db.VerifyReport;
 import io.blockdb.db.VerifyScope;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.Replies;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.ByteText;
+import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
 import io.blockdb.server.http.json.JsonBody;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.http.json.Records;
-import io.blockdb.server.ledgers.Reports;
-import io.blockdb.server.ledgers.Target;
+import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.http.json.RecordJson;
+import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.ledgers.ReportService;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -31,24 +31,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any thread.
  */
-public record VerifyResource(Targets targets, Reports reports) {
+public record VerifyResource(LedgerResolver targets, ReportService reports) {
     /** Has room for checkpoints and their keys. */
     private static final int BODY_BYTES_MAX = 256 << 10;
 
     List<Route> routes() {
         return List.of(new Route(
-                HandlerType.POST, "/verify", Access.AUDIT, Body.first(BODY_BYTES_MAX, targets.all(this::verify))));
+                HandlerType.POST,
+                "/verify",
+                RouteAccess.AUDIT,
+                RequestBodyReader.first(BODY_BYTES_MAX, targets.all(this::verify))));
     }
 
-    private void verify(Context ctx, Target target) throws IOException {
+    private void verify(Context ctx, LedgerTarget target) throws IOException {
         VerifyScope scope = scope(ctx);
-        Reports.Verified verified = reports.verify(target, scope);
+        ReportService.VerificationResult verified = reports.verify(target, scope);
         answer(ctx, verified.total(), scope, verified.shards());
     }
 
     /** What the body of a request asks to verify. */
     private static VerifyScope scope(Context ctx) {
-        JsonBody body = Asked.body(
+        JsonBody body = HttpArguments.body(
                 ctx,
                 "checkpoint",
                 "checkpoint_name",
@@ -60,14 +63,14 @@ public record VerifyResource(Targets targets, Reports reports) {
                 "table",
                 "key",
                 "encoding");
-        VerifyScope scope = new VerifyScope(body.number("from", 0), body.truth("quick", false));
+        VerifyScope scope = new VerifyScope(body.number("from", 0), body.flag("quick", false));
         String table = body.text("table");
         String key = body.text("key");
         if (key != null) {
-            byte[] only = ByteText.named(body.text("encoding")).decode("key", key);
-            scope = scope.withKey(Names.table(table), Names.checkedKey(only, "the key"));
+            byte[] only = JsonByteEncoding.named(body.text("encoding")).decode("key", key);
+            scope = scope.withKey(NameValidator.table(table), NameValidator.checkedKey(only, "the key"));
         } else if (table != null) {
-            scope = scope.withTable(Names.table(table));
+            scope = scope.withTable(NameValidator.table(table));
         }
         return scope.withClaims(claims(body));
     }
@@ -92,18 +95,18 @@ public record VerifyResource(Targets targets, Reports reports) {
     private static RootClaim claim(String note, @Nullable String name, JsonBody body) {
         String signers = body.text("verifier_keys");
         List<String> keys = signers == null ? List.of() : List.of(signers.split(",", -1));
-        return Reports.claim(name == null ? "the request's checkpoint" : name, note, keys);
+        return ReportService.claim(name == null ? "the request's checkpoint" : name, note, keys);
     }
 
     /** @param shards the parts of the report; empty if it is about one ledger */
     private static void answer(Context ctx, VerifyReport report, VerifyScope scope, List<ShardReport> shards) {
-        Replies.success(ctx, json -> {
+        HttpReplies.success(ctx, json -> {
             counts(json, report);
             if (!report.valid()) {
                 failures(json, report, shards);
             }
-            Records.field(json, "not_checked", scope.notChecked());
-            Records.field(json, "notes", report.notes());
+            RecordJson.field(json, "not_checked", scope.notChecked());
+            RecordJson.field(json, "notes", report.notes());
             if (!shards.isEmpty()) {
                 shards(json, shards);
             }
@@ -161,7 +164,7 @@ public record VerifyResource(Targets targets, Reports reports) {
         if (key == null) {
             json.writeNullField("key");
         } else {
-            EntryJson.key(json, key, ByteText.TEXT);
+            EntryJson.key(json, key, JsonByteEncoding.TEXT);
         }
         json.writeStringField("expected", failure.expected());
         json.writeStringField("found", failure.found());

@@ -1,26 +1,26 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
-import io.blockdb.server.feed.EventText;
 import io.blockdb.server.feed.Feed;
-import io.blockdb.server.feed.Rights;
-import io.blockdb.server.feed.Selection;
+import io.blockdb.server.feed.FeedRights;
+import io.blockdb.server.feed.SseFormat;
+import io.blockdb.server.feed.WatchFilter;
+import io.blockdb.server.feed.WatchParameters;
 import io.blockdb.server.feed.WatchRefusedException;
-import io.blockdb.server.feed.WatchRequest;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.EventStream;
-import io.blockdb.server.http.FeedPlaces;
-import io.blockdb.server.http.Negotiation;
-import io.blockdb.server.http.Problems;
+import io.blockdb.server.http.ContentNegotiation;
+import io.blockdb.server.http.FeedConnectionLimiter;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpRouter;
+import io.blockdb.server.http.ProblemMapper;
 import io.blockdb.server.http.RequestIds;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.Routes;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.SseResponse;
 import io.blockdb.server.http.TablePaths;
-import io.blockdb.server.http.json.ByteText;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.http.json.NameValidator;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -40,92 +40,98 @@ public record WatchResource(Feed feed) {
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.GET, TablePaths.WATCH, Access.READ, List.of(Negotiation.EVENTS), this::watch),
+                new Route(
+                        HandlerType.GET,
+                        TablePaths.WATCH,
+                        RouteAccess.READ,
+                        List.of(ContentNegotiation.EVENTS),
+                        this::watch),
                 new Route(
                         HandlerType.GET,
                         TablePaths.SUBSCRIBE,
-                        Access.READ,
-                        List.of(Negotiation.EVENTS),
+                        RouteAccess.READ,
+                        List.of(ContentNegotiation.EVENTS),
                         this::subscribe));
     }
 
     private void watch(Context ctx) throws IOException {
 
-        Selection selection = selection(ctx);
-        long from = Asked.number(ctx, "from", 0, Long.MAX_VALUE, -1);
-        answer(ctx, selection, Asked.truth(ctx, "values"), from);
+        WatchFilter selection = selection(ctx);
+        long from = HttpArguments.number(ctx, "from", 0, Long.MAX_VALUE, -1);
+        answer(ctx, selection, HttpArguments.flag(ctx, "values"), from);
     }
 
     /** The new values of the key that the path names. */
     private void subscribe(Context ctx) throws IOException {
 
-        Selection selection = Selection.ofKey(Asked.table(ctx), Asked.key(ctx, Asked.encoding(ctx)));
+        WatchFilter selection =
+                WatchFilter.ofKey(HttpArguments.table(ctx), HttpArguments.key(ctx, HttpArguments.encoding(ctx)));
         answer(ctx, selection, true, -1);
     }
 
-    private void answer(Context ctx, Selection selection, boolean values, long from) throws IOException {
-        WatchRequest asked = new WatchRequest(
+    private void answer(Context ctx, WatchFilter selection, boolean values, long from) throws IOException {
+        WatchParameters asked = new WatchParameters(
                 selection,
-                Rights.of(Asked.guard(ctx), selection, values),
-                Asked.encoding(ctx) == ByteText.BASE64 ? EventText.BASE64 : EventText.TEXT,
+                FeedRights.of(HttpArguments.guard(ctx), selection, values),
+                HttpArguments.encoding(ctx) == JsonByteEncoding.BASE64 ? SseFormat.BASE64 : SseFormat.TEXT,
                 from,
                 lastEventId(ctx));
-        WatchRequest request = asked.narrowed(
-                Asked.guard(ctx).store(),
-                ctx.queryParam("ledger") == null ? WatchRequest.ALL_SHARDS : Targets.named(ctx));
+        WatchParameters request = asked.narrowed(
+                HttpArguments.guard(ctx).store(),
+                ctx.queryParam("ledger") == null ? WatchParameters.ALL_SHARDS : LedgerResolver.named(ctx));
         if (ctx.method().equals(HandlerType.HEAD)) {
-            EventStream.headers(ctx);
+            SseResponse.headers(ctx);
             return;
         }
         RequestMemory.of(ctx).countStream();
         ctx.future(() -> begin(ctx, request));
     }
 
-    private CompletableFuture<@Nullable Void> begin(Context ctx, WatchRequest request) {
-        EventStream[] stream = new EventStream[1];
-        FeedPlaces.check(ctx);
+    private CompletableFuture<@Nullable Void> begin(Context ctx, WatchParameters request) {
+        SseResponse[] stream = new SseResponse[1];
+        FeedConnectionLimiter.check(ctx);
         Feed.Watch watch;
         try {
             watch = feed.watch(request, () -> {
-                Routes.release(ctx);
-                return stream[0] = EventStream.begin(ctx);
+                HttpRouter.release(ctx);
+                return stream[0] = SseResponse.begin(ctx);
             });
         } catch (WatchRefusedException e) {
             throw e.reason() == WatchRefusedException.Reason.TOO_MANY
-                    ? FeedPlaces.refuse(ctx, String.valueOf(e.getMessage()))
-                    : Problems.of(e, RequestIds.of(ctx));
+                    ? FeedConnectionLimiter.refuse(ctx, String.valueOf(e.getMessage()))
+                    : ProblemMapper.of(e, RequestIds.of(ctx));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        stream[0].whenLost(watch::lost);
+        stream[0].whenLost(watch::onConnectionLost);
         return stream[0].over();
     }
 
-    private static Selection selection(Context ctx) {
+    private static WatchFilter selection(Context ctx) {
         String key = ctx.queryParam("key");
         String prefix = ctx.queryParam("prefix");
         if (key != null && prefix != null) {
-            throw Problem.invalid("key cannot be combined with prefix: watch one key, or all keys with a prefix");
+            throw HttpProblem.invalid("key cannot be combined with prefix: watch one key, or all keys with a prefix");
         }
-        ByteText encoding = Asked.encoding(ctx);
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         if (ALL_TABLES.equals(ctx.queryParam("table"))) {
             if (key != null || prefix != null) {
-                throw Problem.invalid("table=* watches all tables, and cannot be combined with key or prefix");
+                throw HttpProblem.invalid("table=* watches all tables, and cannot be combined with key or prefix");
             }
-            return Selection.ofAllTables();
+            return WatchFilter.ofAllTables();
         }
-        TableName table = Asked.table(ctx);
+        TableName table = HttpArguments.table(ctx);
         if (key != null) {
-            return Selection.ofKey(table, Names.checkedKey(encoding.decode("key", key), "key"));
+            return WatchFilter.ofKey(table, NameValidator.checkedKey(encoding.decode("key", key), "key"));
         }
         if (prefix != null) {
             byte[] bytes = encoding.decode("prefix", prefix);
-            if (bytes.length > Names.KEY_LENGTH_MAX) {
-                throw Problem.invalid("prefix has " + bytes.length + " bytes, which is longer than any key");
+            if (bytes.length > NameValidator.KEY_LENGTH_MAX) {
+                throw HttpProblem.invalid("prefix has " + bytes.length + " bytes, which is longer than any key");
             }
-            return Selection.ofPrefix(table, bytes);
+            return WatchFilter.ofPrefix(table, bytes);
         }
-        return Selection.ofTable(table);
+        return WatchFilter.ofTable(table);
     }
 
     private static @Nullable String lastEventId(Context ctx) {

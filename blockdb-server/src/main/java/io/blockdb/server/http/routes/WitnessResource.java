@@ -1,16 +1,16 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.proof.SignedNote;
-import io.blockdb.server.anchors.Witnesses;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.Negotiation;
+import io.blockdb.server.anchors.WitnessSetup;
+import io.blockdb.server.http.ContentNegotiation;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.Problem;
-import io.blockdb.server.ledgers.Proofs;
+import io.blockdb.server.http.RouteAccess;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.ledgers.ProofService;
 import io.blockdb.server.ledgers.Prover;
-import io.blockdb.witness.AddCheckpoint;
-import io.blockdb.witness.Verdict;
+import io.blockdb.witness.AddCheckpointRequest;
+import io.blockdb.witness.AddCheckpointResponse;
 import io.javalin.http.Context;
 import io.javalin.http.Handler;
 import io.javalin.http.HandlerType;
@@ -23,7 +23,7 @@ import java.util.List;
  *
  * <p>Threading: any thread.
  */
-record WitnessResource(Witnesses witnesses, Proofs proofs) {
+record WitnessResource(WitnessSetup witnesses, ProofService proofs) {
     private static final String PREFIX = "/api/v1/witness";
 
     List<Route> routes() {
@@ -31,16 +31,19 @@ record WitnessResource(Witnesses witnesses, Proofs proofs) {
                 new Route(
                         HandlerType.GET,
                         "/api/v1/ledger/submission-keys",
-                        Access.READ,
-                        List.of(Negotiation.TEXT),
+                        RouteAccess.READ,
+                        List.of(ContentNegotiation.TEXT),
                         this::submissionKeys),
-                route(HandlerType.POST, "/add-checkpoint", Body.ofAnyType(AddCheckpoint.LENGTH_MAX, this::add)),
+                route(
+                        HandlerType.POST,
+                        "/add-checkpoint",
+                        RequestBodyReader.ofAnyType(AddCheckpointRequest.LENGTH_MAX, this::add)),
                 route(HandlerType.GET, "/key", ctx -> text(ctx, witnesses.own().key() + "\n")),
                 route(HandlerType.GET, "/{origin_hash}/checkpoint", this::newest));
     }
 
     private static Route route(HandlerType method, String path, Handler handler) {
-        return new Route(method, PREFIX + path, Access.OPEN, List.of(Negotiation.TEXT), handler);
+        return new Route(method, PREFIX + path, RouteAccess.OPEN, List.of(ContentNegotiation.TEXT), handler);
     }
 
     private void submissionKeys(Context ctx) throws IOException {
@@ -53,15 +56,16 @@ record WitnessResource(Witnesses witnesses, Proofs proofs) {
     }
 
     private void add(Context ctx) throws IOException {
-        Verdict verdict = witnesses.own().add(Body.of(ctx));
+        AddCheckpointResponse verdict = witnesses.own().add(RequestBodyReader.of(ctx));
         ctx.status(verdict.status()).contentType(verdict.type()).result(verdict.body());
     }
 
     private void newest(Context ctx) {
         SignedNote note = witnesses.own().newest(ctx.pathParam("origin_hash"));
         if (note == null) {
-            throw new Problem(
-                    Problem.Kind.NOT_FOUND, "this witness has cosigned no log whose origin has this SHA-256 in hex");
+            throw new HttpProblem(
+                    HttpProblem.Kind.NOT_FOUND,
+                    "this witness has cosigned no log whose origin has this SHA-256 in hex");
         }
         text(ctx, note.toString());
     }

@@ -7,28 +7,28 @@ import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.server.config.ServerConfig;
-import io.blockdb.server.http.Access;
-import io.blockdb.server.http.Asked;
-import io.blockdb.server.http.Body;
-import io.blockdb.server.http.Negotiation;
+import io.blockdb.server.http.ContentNegotiation;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.Preconditions;
-import io.blockdb.server.http.Problems;
-import io.blockdb.server.http.Relay;
+import io.blockdb.server.http.ProblemMapper;
+import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.Route;
-import io.blockdb.server.http.json.ByteText;
+import io.blockdb.server.http.RouteAccess;
 import io.blockdb.server.http.json.EntryJson;
+import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.http.json.Json;
-import io.blockdb.server.http.json.Names;
-import io.blockdb.server.http.json.Problem;
+import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.http.json.NameValidator;
 import io.blockdb.server.http.json.WriteRequest;
 import io.blockdb.server.http.json.WriteRequest.Defaults;
 import io.blockdb.server.http.json.WriteRequest.Write;
-import io.blockdb.server.net.Shown;
+import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Store;
 import io.blockdb.service.Task;
-import io.blockdb.service.Written;
+import io.blockdb.service.WriteResult;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
@@ -59,18 +59,26 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
 
     List<Route> routes() {
         return List.of(
-                new Route(HandlerType.POST, Preconditions.PUT, Access.WRITE, Body.first(limits, this::put)),
-                new Route(HandlerType.DELETE, Preconditions.KEYS, Access.WRITE, this::delete),
-                new Route(HandlerType.POST, "/api/v1/batch", Access.WRITE, Body.first(limits, this::batch)));
+                new Route(
+                        HandlerType.POST,
+                        Preconditions.PUT,
+                        RouteAccess.WRITE,
+                        RequestBodyReader.first(limits, this::put)),
+                new Route(HandlerType.DELETE, Preconditions.KEYS, RouteAccess.WRITE, this::delete),
+                new Route(
+                        HandlerType.POST,
+                        "/api/v1/batch",
+                        RouteAccess.WRITE,
+                        RequestBodyReader.first(limits, this::batch)));
     }
 
     /** Builds the response to a successful write. */
     interface Answer {
-        byte[] of(Written written);
+        byte[] of(WriteResult written);
     }
 
     private void put(Context ctx) throws IOException {
-        Write body = WriteRequest.put(Body.of(ctx), defaults(ctx), limits)
+        Write body = WriteRequest.put(RequestBodyReader.of(ctx), defaults(ctx), limits)
                 .operations()
                 .get(0);
         Write write = body.with(Preconditions.of(ctx, body.table(), body.key()));
@@ -78,17 +86,17 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
     }
 
     private void delete(Context ctx) throws IOException {
-        ByteText encoding = Asked.encoding(ctx);
-        TableName table = Names.clientTable(ctx.queryParam("table"));
-        byte[] key = Asked.key(ctx, encoding);
+        JsonByteEncoding encoding = HttpArguments.encoding(ctx);
+        TableName table = NameValidator.clientTable(ctx.queryParam("table"));
+        byte[] key = HttpArguments.key(ctx, encoding);
         Write write = new Write(table, key, null, encoding, 0, 0, Preconditions.of(ctx, table, key));
         commit(ctx, List.of(write), 200, written -> single(write, written, "Data deleted successfully"));
     }
 
     private void batch(Context ctx) throws IOException {
-        List<Write> writes =
-                WriteRequest.batch(Body.of(ctx), defaults(ctx), limits).operations();
-        GuardedStore store = Targets.store(ctx);
+        List<Write> writes = WriteRequest.batch(RequestBodyReader.of(ctx), defaults(ctx), limits)
+                .operations();
+        GuardedStore store = LedgerResolver.store(ctx);
         List<String> ids = store.ledgers();
         List<String> ledgers = new ArrayList<>(writes.size());
         for (Write write : writes) {
@@ -107,7 +115,7 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
      * @param created status of the answer if something was written
      */
     void commit(Context ctx, List<Write> writes, int created, Answer answer) throws IOException {
-        GuardedStore store = Targets.store(ctx);
+        GuardedStore store = LedgerResolver.store(ctx);
         WriteBatch batch = new WriteBatch();
         for (Write write : writes) {
             add(store, batch, write);
@@ -119,22 +127,22 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
         // A member that is removed from its cluster meanwhile no longer says what its tables are.
         boolean seemsSafe = requestId != null || isWriteOnce(store, writes, false);
         BooleanSupplier retrySafe = () -> requestId != null || isWriteOnce(store, writes, seemsSafe);
-        ctx.attribute(Problems.RETRY_SAFE, retrySafe);
+        ctx.attribute(ProblemMapper.RETRY_SAFE, retrySafe);
         ctx.future(() -> limited(ctx, store.write(batch, answers)).handle((written, failure) -> {
             if (failure != null) {
                 throw new CompletionException(explained(ctx, Task.cause(failure), writes));
             }
             String leader = node.otherLeader(written.ledger());
             if (!leader.isEmpty()) {
-                ctx.header(Relay.LEADER, leader);
+                ctx.header(HttpForwarder.LEADER, leader);
             }
             ctx.status(written.commit().existing() ? 200 : created);
-            return ctx.contentType(Negotiation.JSON).result(answer.of(written));
+            return ctx.contentType(ContentNegotiation.JSON).result(answer.of(written));
         }));
     }
 
-    private CompletableFuture<Written> limited(Context ctx, CompletableFuture<Written> write) {
-        return Body.cameLate(ctx) ? write.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS) : write;
+    private CompletableFuture<WriteResult> limited(Context ctx, CompletableFuture<WriteResult> write) {
+        return RequestBodyReader.cameLate(ctx) ? write.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS) : write;
     }
 
     private static void add(Store store, WriteBatch batch, Write write) throws IOException {
@@ -164,7 +172,7 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
         }
         byte[] id = text.getBytes(StandardCharsets.UTF_8);
         if (id.length == 0 || id.length > REQUEST_ID_LENGTH_MAX) {
-            throw Problem.invalid(
+            throw HttpProblem.invalid(
                     "Idempotency-Key must have 1 to " + REQUEST_ID_LENGTH_MAX + " bytes, has " + id.length);
         }
         return id;
@@ -173,24 +181,24 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
     /** Adds what the client needs to know about a failed write: the key, or the operation whose condition does not hold. */
     private Throwable explained(Context ctx, Throwable failure, List<Write> writes) {
         if (failure instanceof DuplicateKeyException && writes.size() == 1) {
-            return new Problem(
-                    Problem.Kind.DUPLICATE_KEY,
-                    "Key '" + Shown.key(writes.get(0).key()) + "' already exists");
+            return new HttpProblem(
+                    HttpProblem.Kind.DUPLICATE_KEY,
+                    "Key '" + InputSanitizer.key(writes.get(0).key()) + "' already exists");
         }
         if (failure instanceof ConflictException conflict) {
             if (Preconditions.areSent(ctx)) {
-                return Problems.failed(conflict, Problem.Kind.PRECONDITION_FAILED);
+                return ProblemMapper.failed(conflict, HttpProblem.Kind.PRECONDITION_FAILED);
             }
             for (int i = 0; i < writes.size(); i++) {
                 if (writes.get(i).table().equals(conflict.condition().table())
                         && Arrays.equals(writes.get(i).key(), conflict.key())) {
-                    return Problems.failed(conflict, Problem.Kind.CONFLICT)
+                    return ProblemMapper.failed(conflict, HttpProblem.Kind.CONFLICT)
                             .with("operation", i)
                             .with("operations", List.of(i));
                 }
             }
         }
-        return failure instanceof TimeoutException ? Problems.late(timeout.toMillis()) : failure;
+        return failure instanceof TimeoutException ? ProblemMapper.late(timeout.toMillis()) : failure;
     }
 
     /**
@@ -210,7 +218,7 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
         }
     }
 
-    private static byte[] single(Write write, Written written, String message) {
+    private static byte[] single(Write write, WriteResult written, String message) {
         return Json.success(json -> {
             json.writeStringField("message", message);
             EntryJson.key(json, write.key(), write.encoding());
@@ -221,7 +229,7 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
     }
 
     /** @param ledgers the ledger of each write. Writes to other ledgers than the first have no sequence yet */
-    private static byte[] many(Written written, List<String> ledgers) {
+    private static byte[] many(WriteResult written, List<String> ledgers) {
         return Json.success(json -> {
             json.writeNumberField("total_processed", ledgers.size());
             json.writeStringField("ledger_id", written.ledger());

@@ -1,8 +1,8 @@
 package io.blockdb.server.security.tls;
 
 import io.blockdb.server.config.ClientAuth;
-import io.blockdb.server.config.FileFailure;
-import io.blockdb.server.config.SavedText;
+import io.blockdb.server.config.ConfigTextDecoder;
+import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.tls.PemFile;
 import io.blockdb.tls.PrivateKeyFile;
@@ -98,7 +98,7 @@ public final class Certificates {
         try {
 
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(TlsStores.showing(key, chain), trust("tls.client_ca", tls.clientCa()), null);
+            context.init(TlsStores.keyManagers(key, chain), trust("tls.client_ca", tls.clientCa()), null);
             return new Certificates(context, tls.clientAuth(), chain.get(0), warnings);
         } catch (GeneralSecurityException e) {
             throw new TlsException(certificateFile, "cannot be used: " + e.getMessage(), e);
@@ -128,7 +128,7 @@ public final class Certificates {
             // TLS 1.3 has no name for the key exchange.
             authorities.checkClientTrusted(own, "UNKNOWN");
             authorities.checkServerTrusted(own, "UNKNOWN");
-            return result.apply(TlsStores.showing(key, chain)[0], authorities);
+            return result.apply(TlsStores.keyManagers(key, chain)[0], authorities);
         } catch (GeneralSecurityException e) {
             throw new TlsException(
                     files.certificate(),
@@ -138,18 +138,18 @@ public final class Certificates {
         }
     }
 
-    private interface Reading<T> {
+    private interface Loader<T> {
         T read() throws IOException;
     }
 
     /** Reads a file. An error message names the setting that the file comes from. */
-    private static <T> T named(String setting, Reading<T> reading) throws IOException {
+    private static <T> T named(String setting, Loader<T> loader) throws IOException {
         try {
-            return reading.read();
+            return loader.read();
         } catch (TlsException e) {
             throw e;
         } catch (IOException e) {
-            throw new TlsException(setting + ": " + FileFailure.text(e), e);
+            throw new TlsException(setting + ": " + FileErrorText.text(e), e);
         }
     }
 
@@ -162,7 +162,7 @@ public final class Certificates {
 
     /** Reads the password from a file, without the line end. */
     private static String password(Path file) throws IOException {
-        String password = SavedText.decode(Files.readAllBytes(file)).replaceFirst("\\R\\z", "");
+        String password = ConfigTextDecoder.decode(Files.readAllBytes(file)).replaceFirst("\\R\\z", "");
         if (password.isEmpty() || password.lines().count() > 1) {
             throw new TlsException(file, "expected one line with a password");
         }
@@ -172,7 +172,7 @@ public final class Certificates {
     /** The authorities in the file of a setting; none without a file. */
     private static TrustManager[] trust(String setting, @Nullable Path file)
             throws GeneralSecurityException, IOException {
-        return TlsStores.trusting(
+        return TlsStores.trustManagers(
                 file == null
                         ? List.of()
                         : named(setting, () -> PemFile.read(file).certificates()));

@@ -9,11 +9,11 @@ import io.blockdb.db.BlockDb;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.Options;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.service.At;
-import io.blockdb.service.Detail;
-import io.blockdb.service.Entries;
+import io.blockdb.service.EntryDetail;
 import io.blockdb.service.LocalStore;
-import io.blockdb.service.Scan;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.ScanCursor;
+import io.blockdb.service.StoreScan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -28,8 +28,10 @@ class KeyCountTest {
         return "k%04d".formatted(number).getBytes(StandardCharsets.UTF_8);
     }
 
-    private static Entries keys(BlockDb db, KeyRange range) throws IOException {
-        return new LocalStore(() -> db).moment(At.NOW).scan(Scan.of(TableName.DEFAULT, range, Detail.KEY));
+    private static ScanCursor keys(BlockDb db, KeyRange range) throws IOException {
+        return new LocalStore(() -> db)
+                .moment(ReadPoint.NOW)
+                .scan(StoreScan.of(TableName.DEFAULT, range, EntryDetail.KEY));
     }
 
     @Test
@@ -40,7 +42,7 @@ class KeyCountTest {
                 batch.put(key(i), new byte[0]);
             }
             db.write(batch);
-            try (Entries cursor = keys(db, KeyRange.all())) {
+            try (ScanCursor cursor = keys(db, KeyRange.all())) {
                 KeyCount all = KeyCount.of(cursor, () -> false);
                 assertEquals(1000, all.keys());
                 assertNull(all.next());
@@ -48,7 +50,7 @@ class KeyCountTest {
             long sum = 0;
             int requests = 0;
             for (byte[] from = key(0); from != null; requests++) {
-                try (Entries cursor = keys(db, KeyRange.between(from, null))) {
+                try (ScanCursor cursor = keys(db, KeyRange.between(from, null))) {
                     KeyCount part = KeyCount.of(cursor, () -> true);
                     if (requests == 0) {
                         assertArrayEquals(key(256), part.next());

@@ -1,0 +1,112 @@
+package io.blockdb.cli;
+
+import io.blockdb.cli.frame.CliSession;
+import io.blockdb.cli.output.ErrorReport;
+import io.blockdb.cli.output.ExitCode;
+import io.blockdb.text.Text;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs statement after statement.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class StatementLoop {
+    private final CliSession session;
+    private final CommandLines lines;
+    private final SessionCommand own;
+
+    StatementLoop(CliSession session, CommandLines lines) {
+        this.session = session;
+        this.lines = lines;
+        this.own = new SessionCommand(session);
+    }
+
+    /** Returns the exit code of the last command that failed; with {@code bail}, of the first one. */
+    int run(boolean bail) throws IOException {
+        int failed = ExitCode.DONE;
+        while (!bail || failed == ExitCode.DONE) {
+            int code;
+            String statement = "";
+            try {
+                String next = lines.next();
+                if (next == null) {
+                    return failed;
+                }
+                statement = next;
+                ShellWords.@Nullable Statement words = words(statement);
+                if (words == null || words.words().isEmpty()) {
+                    continue;
+                }
+                if (words.words().size() == 1
+                        && List.of("exit", "quit").contains(words.words().get(0))) {
+                    return failed;
+                }
+                code = run(words);
+            } catch (ShellWords.IncompleteStatementException e) {
+                session.messages().error(ErrorReport.text(e));
+                show(statement, e.place());
+                code = ExitCode.USAGE;
+            } catch (UsageException e) {
+                session.messages().error(ErrorReport.text(e));
+                show(statement, -1);
+                code = ExitCode.USAGE;
+            }
+            failed = code == ExitCode.DONE ? failed : code;
+        }
+        return failed;
+    }
+
+    private ShellWords.@Nullable Statement words(String statement) throws IOException {
+        if (!SessionCommand.is(statement)) {
+            return ShellWords.parse(statement);
+        }
+        List<String> words = own.run(statement);
+        return words == null ? null : new ShellWords.Statement(statement, words, List.of());
+    }
+
+    private int run(ShellWords.Statement statement) throws IOException {
+        List<String> words = statement.words();
+        long begun = System.nanoTime();
+        session.refusedArgument(-1);
+        int code;
+        if (words.equals(List.of("help"))) {
+            session.out().text(CommandTree.summary(session) + SessionCommand.help());
+            session.out().flush();
+            code = ExitCode.DONE;
+        } else {
+            code = new Cli(session).run(words.toArray(new String[0]));
+        }
+        if (code != ExitCode.DONE) {
+            int word = session.refusedArgument();
+            List<Integer> begins = statement.begins();
+            show(
+                    statement.text(),
+                    word < 0 || begins.isEmpty()
+                            ? -1
+                            : word < begins.size()
+                                    ? begins.get(word)
+                                    : statement.text().stripTrailing().length());
+        }
+        if (own.timing()) {
+            session.messages()
+                    .line("Time: %s ms"
+                            .formatted(String.format(Locale.ROOT, "%,.3f", (System.nanoTime() - begun) / 1e6)));
+        }
+        return code;
+    }
+
+    /** Prints the failed statement if the user cannot see it, and marks the place of the error if it is known. */
+    private void show(String statement, int place) {
+        String before = lines.location().isEmpty() ? "  " : "  " + lines.location() + ": ";
+        if (place >= 0) {
+            session.messages().line(ErrorCaret.under(before, statement, place));
+        } else if (!lines.location().isEmpty()) {
+            session.messages().line(before + Text.printable(statement.strip()));
+        }
+    }
+}

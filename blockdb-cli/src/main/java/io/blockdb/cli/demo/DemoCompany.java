@@ -1,0 +1,90 @@
+package io.blockdb.cli.demo;
+
+import java.math.BigDecimal;
+import java.time.LocalDate;
+import java.time.YearMonth;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+
+/** The customers and sales of an invented print shop. They are the same in each run. */
+final class DemoCompany {
+    static final YearMonth FIRST_MONTH = YearMonth.of(2026, 1);
+    static final int MONTHS = 6;
+
+    static final Customer ACME = new Customer("acme", "Acme Tools Ltd", "Dublin", "IE", 30);
+    static final Customer BOREALIS = new Customer("borealis", "Borealis Outdoor Oy", "Tampere", "FI", 30);
+    static final Customer COBALT = new Customer("cobalt", "Cobalt Cycles BV", "Utrecht", "NL", 14);
+
+    static final List<Customer> CUSTOMERS = List.of(
+            ACME,
+            BOREALIS,
+            COBALT,
+            new Customer("dufour", "Boulangerie Dufour", "Lyon", "FR", 14),
+            new Customer("elbwerk", "Elbwerk Möbel GmbH", "Dresden", "DE", 30),
+            new Customer("faro", "Faro Azul Viagens", "Porto", "PT", 30),
+            new Customer("gallo", "Gallo & Figli Srl", "Bologna", "IT", 60),
+            new Customer("hochalm", "Hotel Hochalm", "Innsbruck", "AT", 14),
+            new Customer("iris", "Iris Óptica SL", "Valencia", "ES", 30),
+            new Customer("juniper", "Juniper Books", "Galway", "IE", 30),
+            new Customer("kestrel", "Kestrel Freight OÜ", "Tartu", "EE", 45),
+            new Customer("lumen", "Lumen Theatre", "Ghent", "BE", 30));
+
+    private static final List<String> GOODS =
+            List.of("Catalogues", "Posters", "Labels", "Packaging", "Letterheads", "Brochures", "Shop signs");
+
+    record Customer(String id, String name, String city, String country, int termsDays) {
+        String json() {
+            return """
+                    {"name":"%s","city":"%s","country":"%s","email":"accounts@%s.example","terms_days":%s}""".formatted(name, city, country, id, termsDays);
+        }
+    }
+
+    /** An invoice, and the payment that settles it on a day that may be still to come. */
+    record Sale(
+            Customer customer, int invoice, int payment, String goods, long cents, LocalDate issued, LocalDate paid) {
+        String invoiceKey() {
+            return customer.id() + "/" + YearMonth.from(issued) + "/INV-" + invoice;
+        }
+
+        String invoiceJson(String status) {
+            return """
+                    {"customer":"%s","date":"%s","due":"%s","item":"%s","amount":%s,"currency":"EUR","status":"%s"}""".formatted(customer.id(), issued, issued.plusDays(customer.termsDays()), goods, amount(), status);
+        }
+
+        String paymentKey() {
+            return customer.id() + "/" + YearMonth.from(paid) + "/P-" + payment;
+        }
+
+        String paymentJson() {
+            return """
+                    {"customer":"%s","date":"%s","invoice":"INV-%s","amount":%s,"currency":"EUR","method":"%s"}""".formatted(
+                            customer.id(), paid, invoice, amount(), invoice % 4 == 0 ? "direct debit" : "transfer");
+        }
+
+        private BigDecimal amount() {
+            return BigDecimal.valueOf(cents, 2);
+        }
+
+        Sale withPayment(int number, long paidCents) {
+            return new Sale(customer, invoice, number, goods, paidCents, issued, paid);
+        }
+    }
+
+    private DemoCompany() {}
+
+    /** The everyday sales, in the order of their invoices. Their payments have numbers from 1043. */
+    static List<Sale> sales() {
+        Random random = new Random(2026);
+        List<Sale> sales = new ArrayList<>();
+        for (int i = 0; i < 180; i++) {
+            Customer customer = i % 6 == 0 ? ACME : CUSTOMERS.get(1 + random.nextInt(CUSTOMERS.size() - 1));
+            LocalDate issued = FIRST_MONTH.atDay(2).plusDays(i);
+            LocalDate paid = issued.plusDays(5L + random.nextInt(customer.termsDays()));
+            long cents = 9_000 + 10L * random.nextInt(200) * random.nextInt(250);
+            sales.add(new Sale(
+                    customer, 2001 + i, 1043 + i, GOODS.get(random.nextInt(GOODS.size())), cents, issued, paid));
+        }
+        return sales;
+    }
+}

@@ -1,0 +1,89 @@
+package io.blockdb.cli.demo;
+
+import io.blockdb.access.Grant;
+import io.blockdb.access.Principal;
+import io.blockdb.access.Role;
+import io.blockdb.base.TableName;
+import io.blockdb.cli.database.Accounts;
+import io.blockdb.cli.database.Database;
+import io.blockdb.text.UsageException;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Those who write the company's books. Each one has a connection, because a server takes the author from the token.
+ *
+ * @param password that of the auditor and the bookkeeper; empty if there are no logins
+ */
+record DemoUsers(Database admin, Database bookkeeper, Database clerk, Database bank, String password) {
+    static final String AUDITOR = "auditor";
+    static final String BOOKKEEPER = "maria";
+    private static final String CLERK = "jonas";
+    private static final String BANK = "bank-feed";
+
+    private static final long TOKEN_SECONDS = 600;
+
+    /** No two of them look alike. */
+    private static final String PASSWORD_LETTERS = "abcdefghjkmnpqrstuvwxyz23456789";
+
+    /** Connects to the server with a token. */
+    interface Connector {
+        Database with(String token) throws IOException;
+    }
+
+    /** For a server without authentication, which records no authors. */
+    static DemoUsers anonymous(Database server) {
+        return new DemoUsers(server, server, server, server, "");
+    }
+
+    /** Adds the principals, unless one of their names is taken. */
+    static DemoUsers create(Database admin, Connector connector) throws IOException {
+        Accounts accounts = admin.accounts();
+        for (Principal known : accounts.principals()) {
+            if (known.active() && List.of(AUDITOR, BOOKKEEPER, CLERK, BANK).contains(known.name())) {
+                throw new UsageException(
+                        "the server has a principal " + known.name() + " already: use an empty server for the demo");
+            }
+        }
+        List<Grant> office = new ArrayList<>();
+        for (TableName table : DemoDataWriter.TABLES) {
+            office.add(Grant.of(Role.READER, table));
+            office.add(Grant.of(Role.WRITER, table));
+        }
+        Principal auditor = accounts.add(AUDITOR, List.of(Grant.of(Role.AUDITOR), Grant.of(Role.READER)));
+        Principal bookkeeper = accounts.add(BOOKKEEPER, office);
+        Principal clerk = accounts.add(CLERK, office);
+        Principal bank = accounts.add(BANK, List.of(Grant.of(Role.WRITER, DemoDataWriter.PAYMENTS)));
+        String password = newPassword();
+        accounts.setPassword(auditor.id(), password.toCharArray());
+        accounts.setPassword(bookkeeper.id(), password.toCharArray());
+        return new DemoUsers(
+                admin,
+                connector.with(token(admin, bookkeeper)),
+                connector.with(token(admin, clerk)),
+                connector.with(token(admin, bank)),
+                password);
+    }
+
+    /** A token that lasts while the books are written. It is stored nowhere. */
+    static String token(Database db, Principal principal) throws IOException {
+        return db.accounts().createToken(principal.id(), "demo", TOKEN_SECONDS).secret();
+    }
+
+    private static String newPassword() {
+        SecureRandom random = new SecureRandom();
+        StringBuilder password = new StringBuilder();
+        for (int i = 1; i < 15; i++) {
+            password.append(i % 5 == 0 ? '-' : PASSWORD_LETTERS.charAt(random.nextInt(PASSWORD_LETTERS.length())));
+        }
+        return password.toString();
+    }
+
+    /** Leaves out the password. */
+    @Override
+    public String toString() {
+        return "Staff";
+    }
+}

@@ -1,0 +1,210 @@
+package io.blockdb.cli.remote;
+
+import io.blockdb.client.wire.ApiConnection;
+import io.blockdb.client.wire.ApiProblem;
+import io.blockdb.client.wire.ApiRequest;
+import io.blockdb.client.wire.CallException;
+import io.blockdb.client.wire.EntryCalls;
+import io.blockdb.client.wire.EventParser;
+import io.blockdb.client.wire.ServerEvent;
+import io.blockdb.service.ErrorCode;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entries of a server as they are written. A lost connection is restored, and the entries continue without a gap or
+ * a duplicate. Only the first connection must succeed.
+ *
+ * <p>A separate thread reads, so that the caller can stop waiting. Threading: one thread at a time.
+ */
+public final class RemoteWatch implements Closeable {
+    /** A server sends a heartbeat regularly. After this time without one, the connection is considered lost. */
+    private static final int SILENCE_MILLIS = 60_000;
+
+    private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long LONGEST_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long LOOK_MILLIS = 50;
+    private static final int AHEAD = 64;
+    private static final int EVENT_LENGTH_MAX = 64 << 20;
+    private static final int PIECE_LENGTH = 16 << 10;
+
+    private final UrlTransport transport;
+    private final ApiConnection connection;
+    private final Function<@Nullable String, ApiRequest> request;
+    private final UrlTransport.Sleeper pause;
+    private @Nullable Stream stream;
+    private @Nullable String lastId;
+    private boolean reached;
+    private long wait = FIRST_PAUSE_NANOS;
+
+    RemoteWatch(
+            UrlTransport transport,
+            ApiConnection connection,
+            Function<@Nullable String, ApiRequest> request,
+            UrlTransport.Sleeper pause) {
+        this.connection = connection;
+        this.transport = transport;
+        this.request = request;
+        this.pause = pause;
+    }
+
+    /** One connection, and the thread that reads it. */
+    private static final class Stream implements Runnable {
+        private final HttpURLConnection http;
+        private final ArrayBlockingQueue<Object> came = new ArrayBlockingQueue<>(AHEAD);
+        private volatile boolean closed;
+
+        Stream(HttpURLConnection http) {
+            this.http = http;
+            Thread thread = new Thread(this, "watch");
+            thread.setDaemon(true);
+            thread.start();
+        }
+
+        @Override
+        public void run() {
+            try {
+                Object last;
+                try {
+                    read(http.getInputStream());
+                    last = new IOException("the server ended the answer");
+                } catch (IOException e) {
+                    last = e;
+                }
+                http.disconnect();
+                came.put(last);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt(); // This does not happen; if it did, nobody would wait for more.
+            }
+        }
+
+        private void read(InputStream in) throws IOException, InterruptedException {
+            List<ServerEvent> events = new ArrayList<>();
+            EventParser parser = new EventParser(EVENT_LENGTH_MAX, events::add);
+            byte[] piece = new byte[PIECE_LENGTH];
+            for (int length; (length = in.read(piece)) >= 0; ) {
+                parser.accept(ByteBuffer.wrap(piece, 0, length));
+                for (ServerEvent event : events) {
+                    if (closed) {
+                        return;
+                    }
+                    came.put(event);
+                }
+                events.clear();
+                if (closed) {
+                    return;
+                }
+            }
+        }
+
+        /** Returns the next event or failure, or null if nothing arrives for a moment. */
+        @Nullable
+        Object poll() throws IOException {
+            try {
+                return came.poll(LOOK_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IOException("interrupted", e);
+            }
+        }
+
+        /**
+         * Makes the thread end and disconnect, at the latest at the server's next heartbeat. The caller cannot
+         * disconnect, because the JDK holds a lock while it reads.
+         */
+        void close() {
+            closed = true;
+            came.clear();
+        }
+    }
+
+    /**
+     * Waits for the next entry.
+     *
+     * @param lost gets a message each time the connection was lost and is being restored
+     * @throws IOException if the server was never reached, or refuses
+     */
+    public EntryCalls.WatchedEntry next(Consumer<String> lost) throws IOException {
+        for (; ; ) {
+            Stream current = stream;
+            if (current == null) {
+                connect();
+                continue;
+            }
+            Object came = current.poll();
+            pause.nanos(0);
+            if (came instanceof IOException broken) {
+                close();
+                lost.accept("the connection to " + ApiConnection.hostAndPort(connection.server()) + " broke ("
+                        + broken.getMessage() + "): reconnecting");
+                // A proxy may accept and close connections again and again.
+                pause.nanos(wait);
+                wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
+            } else if (came instanceof ServerEvent event) {
+                EntryCalls.WatchedEntry entry = take(event, lost);
+                if (entry != null) {
+                    return entry;
+                }
+            }
+        }
+    }
+
+    private void connect() throws IOException {
+        URI server = connection.server();
+        try {
+            stream = new Stream(transport.stream(server, request.apply(lastId), SILENCE_MILLIS));
+            reached = true;
+        } catch (CallException e) {
+            if (!reached
+                    || (e.problem() == null
+                            ? e.kind() == CallException.Kind.UNUSABLE
+                            : !e.problem().isTransient())) {
+                throw RefusalTranslator.of(e);
+            }
+            connection.avoid(server);
+            long asked = e.retryAfter() == null ? 0 : e.retryAfter().toSeconds();
+            pause.nanos(
+                    Math.max(wait, TimeUnit.SECONDS.toNanos(Math.min(UrlTransport.RETRY_AFTER_SECONDS_MAX, asked))));
+            wait = Math.min(2 * wait, LONGEST_PAUSE_NANOS);
+        }
+    }
+
+    private EntryCalls.@Nullable WatchedEntry take(ServerEvent event, Consumer<String> lost) throws IOException {
+        wait = FIRST_PAUSE_NANOS;
+        EntryCalls.WatchedEntry entry = null;
+        if (event.type().equals("entry")) {
+            entry = EntryCalls.watched(event);
+        } else if (event.type().equals("error")) {
+            ApiProblem problem = ApiProblem.of(event);
+            close();
+            if (!problem.code().retrySafe() && problem.code() != ErrorCode.DEADLINE) {
+                throw new IOException(problem.message());
+            }
+            lost.accept(problem.message());
+        }
+        if (!event.id().isEmpty()) {
+            lastId = event.id();
+        }
+        return entry;
+    }
+
+    @Override
+    public void close() {
+        Stream current = stream;
+        stream = null;
+        if (current != null) {
+            current.close();
+        }
+    }
+}

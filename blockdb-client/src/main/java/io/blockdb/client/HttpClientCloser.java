@@ -1,0 +1,34 @@
+package io.blockdb.client;
+
+import java.lang.reflect.InvocationTargetException;
+import java.net.http.HttpClient;
+
+/**
+ * Closes an {@link HttpClient} with its threads and connections. Since JDK 21 the class has methods for that. Before, a
+ * client ends only some time after it was garbage-collected, or at once when its selector thread is interrupted. The
+ * name of that thread contains the number at the end of {@link HttpClient#toString}.
+ */
+final class HttpClientCloser {
+    private HttpClientCloser() {}
+
+    /** Closes a client. Requests in progress fail. */
+    static void of(HttpClient http) {
+        try {
+            HttpClient.class.getMethod("shutdownNow").invoke(http);
+        } catch (NoSuchMethodException before21) {
+            interruptSelector(http.toString());
+        } catch (IllegalAccessException | InvocationTargetException e) {
+            throw new IllegalStateException("the connections could not be closed", e);
+        }
+    }
+
+    private static void interruptSelector(String client) {
+        String number = client.substring(client.lastIndexOf('(') + 1, client.length() - 1);
+        String name = "HttpClient-" + number + "-SelectorManager";
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (thread.getName().equals(name)) {
+                thread.interrupt();
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+package io.blockdb.client.wire;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.service.ErrorCode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request, and how its answer is read.
+ *
+ * @param accepted the failures that the reader takes as answers; null if there are none
+ */
+public record ApiCall<T>(
+        ApiRequest request,
+        Reader<ApiResponse, T> reader,
+        @Nullable Predicate<ApiProblem> accepted) {
+    /** Reads a part of an answer. Whatever it throws means that the answer is malformed. */
+    @FunctionalInterface
+    public interface Reader<F, T> {
+        /** Converts it. */
+        T read(F from) throws IOException, MalformedException;
+    }
+
+    static <T> ApiCall<T> of(ApiRequest request, Reader<ApiResponse, T> reader) {
+        return new ApiCall<>(request, reader, null);
+    }
+
+    /** The same call, with its result converted or checked. */
+    public <U> ApiCall<U> map(Reader<T, U> next) {
+        return new ApiCall<>(request, response -> next.read(reader.read(response)), accepted);
+    }
+
+    /** The same call, with an empty result if the server refuses with one of these codes. */
+    public ApiCall<Optional<T>> orEmpty(ErrorCode... codes) {
+        return new ApiCall<>(
+                request,
+                response -> response.isGood() ? Optional.of(reader.read(response)) : Optional.empty(),
+                problem -> List.of(codes).contains(problem.code()));
+    }
+
+    /** Directs the call to one ledger, unless that is null. */
+    public ApiCall<T> in(@Nullable LedgerId ledger) {
+        request.with("ledger", ledger);
+        return this;
+    }
+
+    /** Sets how long one attempt may take. */
+    public ApiCall<T> within(Duration longest) {
+        request.limitTo(longest);
+        return this;
+    }
+}

@@ -1,0 +1,100 @@
+package io.blockdb.evidence;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.Hash;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+
+/**
+ * Collects the lines of a part. They are ASCII without {@code <}, so no stored text can end the page's data block.
+ *
+ * <p>Threading: one thread.
+ */
+final class EvidenceLineBuffer {
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private final List<byte[]> lines = new ArrayList<>();
+    private final MessageDigest digest = sha256();
+    private final int bytesMax;
+    private int length;
+
+    /** Writes the fields of an object. */
+    interface Fields {
+        void write(JsonGenerator json) throws IOException;
+    }
+
+    EvidenceLineBuffer(int bytesMax) {
+        this.bytesMax = bytesMax;
+    }
+
+    static MessageDigest sha256() {
+        try {
+            return MessageDigest.getInstance("SHA-256");
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+
+    static StoreException tooLarge() {
+        return new StoreException(
+                ErrorCode.TOO_LARGE,
+                "the records and their proofs need more than " + (EvidenceWriter.BYTES_MAX >> 20)
+                        + " MiB, the limit of an evidence file: make several files with longer prefixes, or use"
+                        + " 'blockdb-cli export --proofs'");
+    }
+
+    void add(Fields fields) throws IOException {
+        StringWriter text = new StringWriter();
+        try (JsonGenerator json = JSON.createGenerator(text)) {
+            json.writeStartObject();
+            fields.write(json);
+            json.writeEndObject();
+        }
+        add(text.toString());
+    }
+
+    /** Adds a JSON object that has no white space outside of its strings. */
+    void add(String json) {
+        StringBuilder escaped = new StringBuilder(json.length() + 1);
+        for (int i = 0; i < json.length(); i++) {
+            char c = json.charAt(i);
+            if (c == '<' || c > '~') {
+                escaped.append("\\u").append(HexFormat.of().toHexDigits(c));
+            } else {
+                escaped.append(c);
+            }
+        }
+        byte[] line = escaped.append('\n').toString().getBytes(US_ASCII);
+        if (line.length > bytesMax - length) {
+            throw tooLarge();
+        }
+        length += line.length;
+        lines.add(line);
+        digest.update(line);
+    }
+
+    /** The SHA-256 of the lines so far. Call it once. */
+    Hash hash() {
+        return Hash.of(digest.digest());
+    }
+
+    byte[] bytes() {
+        byte[] all = new byte[length];
+        int at = 0;
+        for (byte[] line : lines) {
+            System.arraycopy(line, 0, all, at, line.length);
+            at += line.length;
+        }
+        return all;
+    }
+}

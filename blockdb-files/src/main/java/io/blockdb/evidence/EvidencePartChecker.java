@@ -1,0 +1,267 @@
+package io.blockdb.evidence;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.TableName;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CheckpointVerifier;
+import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.JsonReader;
+import io.blockdb.proof.Keyring;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.ProofException;
+import io.blockdb.proof.ProvedEntry;
+import io.blockdb.proof.ProvedRevision;
+import io.blockdb.proof.ProvedState;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ReceiptVerifier;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.Signer;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import io.blockdb.proof.StateVerifier;
+import io.blockdb.proof.VerifierKey;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the next part of an evidence file.
+ *
+ * <p>Threading: one thread.
+ */
+final class EvidencePartChecker {
+    private final Iterator<String> lines;
+    private final List<Signer> signers;
+    private final Keyring keyring;
+    private final MessageDigest digest = EvidenceLineBuffer.sha256();
+    private final Evidence.Beginning beginning;
+    private final Checkpoint head;
+    private final EvidenceSelection selection;
+
+    /** The line that is not taken yet; empty at the end. */
+    private String line;
+
+    EvidencePartChecker(Iterator<String> lines, List<Signer> signers, Keyring keyring) throws MalformedException {
+        this.lines = lines;
+        this.signers = signers;
+        this.keyring = keyring;
+        this.line = lines.next();
+        this.beginning = beginning(take());
+        this.head = beginning.head();
+        this.selection = beginning.selection();
+    }
+
+    static void require(boolean condition, String problem) throws ProofException {
+        if (!condition) {
+            throw new ProofException(ProofException.Step.FORM, problem);
+        }
+    }
+
+    static boolean isBeginning(String line) {
+        return line.startsWith("{\"evidence\":");
+    }
+
+    private boolean isNext(String kind) {
+        return line.startsWith("{\"" + kind + "\":");
+    }
+
+    private String take() {
+        String taken = line;
+        digest.update(taken.getBytes(UTF_8));
+        digest.update((byte) '\n');
+        line = lines.hasNext() ? lines.next() : "";
+        return taken;
+    }
+
+    static Evidence.Beginning beginning(String line) throws MalformedException {
+        JsonReader json = new JsonReader(line);
+        json.field('{', "evidence").version("evidence version", EvidenceWriter.VERSION);
+        String table = json.field(',', "table").string();
+        boolean oneKey = choice(json.field(',', "kind").string(), "key", "prefix");
+        byte[] key = json.field(',', "key").bytes();
+        long shard = json.field(',', "shard").number();
+        long shards = json.field(',', "shards").number();
+        boolean values = choice(json.field(',', "values").string(), "shown", "withheld");
+        long made = json.field(',', "made").number();
+        String page = json.field(',', "page").string();
+        List<VerifierKey> keys = new ArrayList<>();
+        for (String each : json.field(',', "keys").strings()) {
+            keys.add(VerifierKey.parse(each));
+        }
+        Checkpoint head = Checkpoint.parse(json.field(',', "checkpoint").string());
+        end(json);
+        if (shard >= shards || shards > ShardLayout.SHARDS_MAX) {
+            throw new MalformedException("there is no shard " + shard + " of " + shards);
+        }
+        try {
+            EvidenceSelection selection = new EvidenceSelection(TableName.of(table), oneKey, key);
+            return new Evidence.Beginning(
+                    selection, (int) shard, (int) shards, values, made, Hash.parse(page), keys, head);
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private static boolean choice(String found, String yes, String no) throws MalformedException {
+        if (!found.equals(yes) && !found.equals(no)) {
+            throw new MalformedException("expected '" + yes + "' or '" + no + "' in the first line of a part");
+        }
+        return found.equals(yes);
+    }
+
+    private static void end(JsonReader json) throws MalformedException {
+        json.expect('}');
+        json.end();
+    }
+
+    Evidence.Part check() throws MalformedException, ProofException {
+        CheckpointVerifier trusted = keyring.of(head.origin().ledgerId());
+        trusted.verify(head);
+        require(!selection.oneKey() || isOfThisShard(selection.key()), "the record belongs to another shard");
+        List<Evidence.Revision> revisions = new ArrayList<>();
+        for (long last = -1; isNext("record"); ) {
+            Evidence.Revision revision = revision(new JsonReader(take()));
+            require(revision.entry().sequence() > last, "the revisions are not in the order of the ledger");
+            last = revision.entry().sequence();
+            revisions.add(revision);
+        }
+        Map<String, String> names = new HashMap<>();
+        while (isNext("author")) {
+            JsonReader json = new JsonReader(take());
+            names.put(
+                    json.field('{', "author").string(), json.field(',', "name").string());
+            end(json);
+        }
+        boolean complete = isNext("state");
+        if (complete) {
+            completeness(revisions);
+        }
+        List<Evidence.Anchor> anchors = new ArrayList<>();
+        while (isNext("anchor")) {
+            anchors.add(anchor(new JsonReader(take())));
+        }
+        return new Evidence.Part(beginning, revisions, names, complete, anchors, seal());
+    }
+
+    private boolean isOfThisShard(byte[] key) {
+        return ShardLayout.shardOf(selection.table(), key, beginning.shards()) == beginning.shard();
+    }
+
+    private Evidence.Revision revision(JsonReader json) throws MalformedException, ProofException {
+        String key = json.field('{', "record").stringOrNull();
+        String text = json.field(',', "text").stringOrNull();
+        byte[] salt = json.field(',', "salt").acceptNull() ? null : json.bytes();
+        Receipt receipt = json.field(',', "receipt").receipt();
+        Receipt erasure = json.field(',', "erasure").acceptNull() ? null : json.receipt();
+        end(json);
+        String which = "entry " + receipt.sequence();
+        require((text == null) == (salt == null) && (text == null || receipt.value() == null), which + " was changed");
+        ProvedEntry entry;
+        try {
+            entry = ReceiptVerifier.verifyUnder(
+                    text == null || salt == null ? receipt : receipt.withValue(text.getBytes(UTF_8), salt), head);
+        } catch (ProofException e) {
+            throw new ProofException(e.step(), which + ": " + e.reason());
+        }
+        require(key == null || Arrays.equals(key.getBytes(UTF_8), entry.key()), which + " has another key");
+        require(
+                entry.table().equals(selection.table())
+                        && selection.range().contains(entry.key())
+                        && isOfThisShard(entry.key()),
+                which + " does not belong to the records of this file");
+        require(beginning.values() || entry.value() == null, which + " has a value, but the file withholds values");
+        return new Evidence.Revision(entry, erasure(erasure, entry));
+    }
+
+    private @Nullable ProvedEntry erasure(@Nullable Receipt receipt, ProvedEntry erased) throws ProofException {
+        if (receipt == null) {
+            return null;
+        }
+        ProvedEntry entry = ReceiptVerifier.verifyUnder(receipt, head);
+        require(
+                entry.table().equals(EvidenceWriter.ERASURES)
+                        && Arrays.equals(entry.key(), EvidenceWriter.erasureKey(erased.sequence()))
+                        && entry.value() != null
+                        && erased.value() == null
+                        && !erased.deletion(),
+                "entry " + entry.sequence() + " is not the erasure of entry " + erased.sequence());
+        return entry;
+    }
+
+    /** The proofs of state must find exactly the revisions that have receipts. */
+    private void completeness(List<Evidence.Revision> revisions) throws MalformedException, ProofException {
+        Map<Long, byte[]> shown = new HashMap<>();
+        revisions.forEach(
+                each -> shown.put(each.entry().sequence(), each.entry().key()));
+        StateQuestion question;
+        try {
+            question = selection.question(head.treeSize());
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
+        }
+        while (question != null) {
+            require(isNext("state"), "the last pages of the proof of state are missing");
+            ProvedState page = StateVerifier.verify(StateProof.parse(take().getBytes(UTF_8)), question, keyring);
+            GrowthProof.parse(take().getBytes(UTF_8)).verify(head, page.checkpoint());
+            require(
+                    page.root().shard() == beginning.shard() && page.root().shards() == beginning.shards(),
+                    "the proof of state comes from another shard");
+            for (ProvedRevision found : page.revisions()) {
+                require(
+                        Arrays.equals(shown.remove(found.sequence()), found.key()),
+                        "a revision is missing: the table has entry " + found.sequence() + ", and the file does not");
+            }
+            question = page.nextQuestion().orElse(null);
+        }
+        require(shown.isEmpty(), "the proof of state lacks a revision that has a receipt");
+    }
+
+    private Evidence.Anchor anchor(JsonReader json) throws MalformedException, ProofException {
+        Checkpoint anchored = Checkpoint.parse(json.field('{', "anchor").string());
+        List<Hash> path = json.field(',', "proof").hashes();
+        Map<String, Long> accepted = new LinkedHashMap<>();
+        json.field(',', "accepted").expect('[');
+        if (!json.accept(']')) {
+            do {
+                accepted.put(
+                        json.field('{', "name").string(),
+                        json.field(',', "time").number());
+                json.expect('}');
+            } while (json.accept(','));
+            json.expect(']');
+        }
+        end(json);
+        require(anchored.treeSize() <= head.treeSize(), "an anchor has more blocks than the file");
+        new GrowthProof(new ConsistencyProof(anchored.treeSize(), head.treeSize(), path), null).verify(anchored, head);
+        return new Evidence.Anchor(anchored, accepted);
+    }
+
+    private VerifierKey seal() throws MalformedException, ProofException {
+        require(isNext("seal"), "the seal is missing, or a line is out of place");
+        JsonReader json = new JsonReader(line);
+        Checkpoint seal = Checkpoint.parse(json.field('{', "seal").string());
+        end(json);
+        require(
+                seal.isSealOf(head, Hash.of(digest.digest())),
+                "the data is not what was sealed: something was changed, added or removed");
+        for (Signer signer : signers) {
+            for (VerifierKey key : signer.keys()) {
+                if (key.origin().equals(head.origin()) && seal.isSignedBy(key)) {
+                    return key;
+                }
+            }
+        }
+        throw new ProofException(
+                ProofException.Step.CHECKPOINT,
+                "none of the keys has signed the seal. In a cluster, give the keys of all members");
+    }
+}

@@ -1,0 +1,13 @@
+package io.blockdb.evidence;
+
+/**
+ * What the person who asks for an evidence file may see.
+ *
+ * @param values the values of the table
+ * @param audits the names of all authors, and who has erased a value and why
+ * @param principal the person's id, or empty. Everybody may see their own name
+ */
+public record EvidenceRights(boolean values, boolean audits, String principal) {
+    /** The rights of somebody who has the directory. */
+    public static final EvidenceRights EVERYTHING = new EvidenceRights(true, true, "");
+}

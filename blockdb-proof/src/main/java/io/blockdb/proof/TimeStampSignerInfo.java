@@ -1,0 +1,208 @@
+package io.blockdb.proof;
+
+import java.io.IOException;
+import java.security.AlgorithmParameters;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.security.Signature;
+import java.security.SignatureException;
+import java.security.cert.CertPathBuilder;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertStore;
+import java.security.cert.CertificateException;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
+import java.security.spec.PSSParameterSpec;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The one signature of a time stamp: a SignerInfo of RFC 5652, with the attributes that RFC 3161 and 5816 demand. */
+final class TimeStampSignerInfo {
+    static final String SHA_256 = "608648016503040201";
+    static final String TST_INFO = "2a864886f70d0109100104";
+
+    private static final Map<String, String> DIGESTS =
+            Map.of(SHA_256, "SHA-256", "608648016503040202", "SHA-384", "608648016503040203", "SHA-512");
+    private static final String CONTENT_TYPE = "2a864886f70d010903";
+    private static final String MESSAGE_DIGEST = "2a864886f70d010904";
+    private static final String SIGNING_CERTIFICATE = "2a864886f70d010910020c";
+    private static final String SIGNING_CERTIFICATE_V2 = "2a864886f70d010910022f";
+    private static final String RSA_PSS = "2a864886f70d01010a";
+    private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
+    private static final String TIME_STAMPING = "1.3.6.1.5.5.7.3.8";
+
+    private final String digest;
+    private final byte[] signed;
+    private final byte[] contentDigest;
+    private final String certificateDigest;
+    private final byte[] certificateHash;
+    private final String algorithm;
+    private final byte[] parameters;
+    private final byte[] signature;
+
+    TimeStampSignerInfo(DerValue info) throws MalformedException {
+        info.next(DerValue.INTEGER);
+        // The name of the certificate is not signed. Its hash among the attributes is.
+        info.next();
+        digest = digest(info);
+        DerValue list = info.next(DerValue.FIELD);
+        signed = list.encoded();
+        signed[0] = DerValue.SET;
+        Map<String, DerValue> attributes = new HashMap<>();
+        while (list.hasNext()) {
+            DerValue attribute = list.next(DerValue.SEQUENCE);
+            if (attributes.put(attribute.oid(), attribute.next(DerValue.SET)) != null) {
+                throw new MalformedException("it has a signed attribute twice");
+            }
+        }
+        DerValue type = attribute(attributes, CONTENT_TYPE, "content type");
+        if (!type.oid().equals(TST_INFO)) {
+            throw new MalformedException("what is signed is not a time stamp");
+        }
+        type.end();
+        DerValue hash = attribute(attributes, MESSAGE_DIGEST, "message digest");
+        contentDigest = hash.next(DerValue.OCTETS).content();
+        hash.end();
+
+        boolean second = attributes.containsKey(SIGNING_CERTIFICATE_V2);
+        DerValue id = attribute(
+                        attributes, second ? SIGNING_CERTIFICATE_V2 : SIGNING_CERTIFICATE, "signing certificate")
+                .next(DerValue.SEQUENCE)
+                .next(DerValue.SEQUENCE)
+                .next(DerValue.SEQUENCE);
+        certificateDigest = !second ? "SHA-1" : id.at(DerValue.SEQUENCE) ? digest(id) : "SHA-256";
+        certificateHash = id.next(DerValue.OCTETS).content();
+
+        DerValue named = info.next(DerValue.SEQUENCE);
+        algorithm = algorithm(named.oid(), digest.replace("-", ""));
+        parameters = named.at(DerValue.SEQUENCE) ? named.next().encoded() : new byte[0];
+        signature = info.next(DerValue.OCTETS).content();
+        info.skip(DerValue.FIELD + 1);
+        info.end();
+    }
+
+    private static DerValue attribute(Map<String, DerValue> attributes, String oid, String name)
+            throws MalformedException {
+        DerValue values = attributes.get(oid);
+        if (values == null) {
+            throw new MalformedException("it lacks the signed attribute '" + name + "'");
+        }
+        return values;
+    }
+
+    private static String digest(DerValue parent) throws MalformedException {
+        String name = DIGESTS.get(parent.next(DerValue.SEQUENCE).oid());
+        if (name == null) {
+            throw new MalformedException("it is signed with a hash other than SHA-256, SHA-384 and SHA-512");
+        }
+        return name;
+    }
+
+    private static String algorithm(String oid, String hash) throws MalformedException {
+        return switch (oid) {
+            case "2a864886f70d010101" -> hash + "withRSA";
+            case "2a864886f70d01010b" -> "SHA256withRSA";
+            case "2a864886f70d01010c" -> "SHA384withRSA";
+            case "2a864886f70d01010d" -> "SHA512withRSA";
+            case RSA_PSS -> "RSASSA-PSS";
+            case "2a8648ce3d0201" -> hash + "withECDSA";
+            case "2a8648ce3d040302" -> "SHA256withECDSA";
+            case "2a8648ce3d040303" -> "SHA384withECDSA";
+            case "2a8648ce3d040304" -> "SHA512withECDSA";
+            default -> throw new MalformedException("its signature is neither RSA nor ECDSA with SHA-2");
+        };
+    }
+
+    /**
+     * Checks the signature, and that its certificate was fit for time stamps at that time.
+     *
+     * @return that certificate
+     */
+    X509Certificate verify(
+            byte[] content, Instant time, List<X509Certificate> included, Collection<X509Certificate> roots)
+            throws GeneralSecurityException {
+        if (!MessageDigest.isEqual(MessageDigest.getInstance(digest).digest(content), contentDigest)) {
+            throw new SignatureException("its content is not what was signed");
+        }
+        List<X509Certificate> known = new ArrayList<>(included);
+        known.addAll(roots);
+        X509Certificate signer = signerAmong(known);
+        Signature check = Signature.getInstance(algorithm);
+        if (algorithm.equals("RSASSA-PSS")) {
+            check.setParameter(pss());
+        }
+        check.initVerify(signer);
+        check.update(signed);
+        if (!check.verify(signature)) {
+            throw new SignatureException("its signature is invalid");
+        }
+        Set<String> critical = signer.getCriticalExtensionOIDs();
+        if (critical == null
+                || !critical.contains(EXTENDED_KEY_USAGE)
+                || !List.of(TIME_STAMPING).equals(signer.getExtendedKeyUsage())) {
+            throw new CertificateException("its certificate is not meant for time stamps alone");
+        }
+        checkChain(signer, time, known, roots);
+        return signer;
+    }
+
+    private X509Certificate signerAmong(List<X509Certificate> known) throws GeneralSecurityException {
+        MessageDigest hash = MessageDigest.getInstance(certificateDigest);
+        for (X509Certificate each : known) {
+            if (MessageDigest.isEqual(hash.digest(each.getEncoded()), certificateHash)) {
+                return each;
+            }
+        }
+        throw new CertificateException("it does not include the certificate that signed it");
+    }
+
+    private PSSParameterSpec pss() throws GeneralSecurityException {
+        AlgorithmParameters decoded = AlgorithmParameters.getInstance(algorithm);
+        try {
+            decoded.init(parameters);
+        } catch (IOException e) {
+            throw new SignatureException("the parameters of its signature cannot be read", e);
+        }
+        PSSParameterSpec spec = decoded.getParameterSpec(PSSParameterSpec.class);
+        if (!spec.getDigestAlgorithm().equals(digest)) {
+            throw new SignatureException("its signature uses another hash than " + digest);
+        }
+        return spec;
+    }
+
+    // The JDK's certificates take no Instant.
+    @SuppressWarnings("JavaUtilDate")
+    private static void checkChain(
+            X509Certificate signer, Instant time, List<X509Certificate> known, Collection<X509Certificate> roots)
+            throws GeneralSecurityException {
+        if (time.isBefore(signer.getNotBefore().toInstant())
+                || time.isAfter(signer.getNotAfter().toInstant())) {
+            throw new CertificateException("its certificate was not valid at " + time);
+        }
+        X509CertSelector target = new X509CertSelector();
+        target.setCertificate(signer);
+        PKIXBuilderParameters rules = new PKIXBuilderParameters(
+                roots.stream().map(root -> new TrustAnchor(root, null)).collect(Collectors.toSet()), target);
+        rules.setDate(Date.from(time));
+        rules.setRevocationEnabled(false);
+        rules.addCertStore(CertStore.getInstance("Collection", new CollectionCertStoreParameters(known)));
+        try {
+            CertPathBuilder.getInstance("PKIX").build(rules);
+        } catch (CertPathBuilderException e) {
+            throw new CertificateException(
+                    "no valid chain leads from its certificate '" + signer.getSubjectX500Principal()
+                            + "' to a trusted one",
+                    e);
+        }
+    }
+}

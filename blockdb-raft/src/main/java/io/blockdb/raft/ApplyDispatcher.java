@@ -1,0 +1,52 @@
+package io.blockdb.raft;
+
+import io.blockdb.db.Applied;
+import io.blockdb.raft.log.ProposalHeader;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Passes on what became of each entry of the log to the parts of a member that wait for it. */
+record ApplyDispatcher(
+        Proposer proposer,
+        LinearizableReads reads,
+        DivergenceDetector agreement,
+        SnapshotInstaller refill,
+        FaultMonitor faults)
+        implements LedgerStateMachine.Listener {
+    @Override
+    public void applied(ProposalHeader proposal, @Nullable Applied applied) {
+        faults.applied();
+        proposer.applied(proposal, applied);
+    }
+
+    @Override
+    public void reached(long term, long index) {
+        proposer.reached(term);
+        reads.reached(index);
+    }
+
+    @Override
+    public void skipped() {
+        proposer.abandon();
+    }
+
+    @Override
+    public void differs() {
+        agreement.compare();
+    }
+
+    @Override
+    public boolean delayed(IOException cause, long backlogBytes) {
+        return faults.delayed(cause, backlogBytes);
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        faults.fail(cause);
+    }
+
+    @Override
+    public void needsBlocks(String leaderAddress) {
+        refill.onInstallRequested(leaderAddress);
+    }
+}

@@ -1,0 +1,250 @@
+package io.blockdb.raft;
+
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.CannotSignException;
+import io.blockdb.db.Engine;
+import io.blockdb.raft.calls.BlockingCalls;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.QuorumReplies;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftPeer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares this member's ledger with those of the others: before it serves, before it signs, and when a block differs
+ * from the leader's. A member whose ledger cannot have a majority stops. While silent members could still give it one,
+ * it only pauses.
+ *
+ * <p>Threading: any thread.
+ */
+final class DivergenceDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(DivergenceDetector.class);
+
+    /** How long a member waits until it has applied the block that it is asked for. */
+    private static final long APPLY_MILLIS = 2_000;
+
+    private static final long ANSWER_MILLIS = 3_000;
+
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
+    private final PeerDirectory peerDirectory;
+    private final Executor workers;
+    private final Supplier<Engine> engine;
+    private final Supplier<@Nullable AppliedPoint> applied;
+    private final Consumer<DivergedHistoryException> outvoted;
+    private final AtomicBoolean comparing = new AtomicBoolean();
+
+    private volatile String doubt = "";
+
+    /**
+     * A ledger up to a block.
+     *
+     * @param lastHash hash of that block
+     * @param root root of the tree of all blocks up to it
+     */
+    record State(Hash lastHash, Hash root) {}
+
+    /**
+     * What another member's ledger is beside this one's.
+     *
+     * @param blocks how many blocks were compared
+     * @param difference what it has instead; empty if it has the same
+     */
+    private record Comparison(long blocks, String difference) {
+        boolean agrees() {
+            return difference.isEmpty();
+        }
+    }
+
+    /** @param outvoted called when this member's ledger cannot have a majority */
+    DivergenceDetector(
+            ReplicationGroup group,
+            MemberChannels channels,
+            PeerDirectory peerDirectory,
+            Executor workers,
+            Supplier<Engine> engine,
+            Supplier<@Nullable AppliedPoint> applied,
+            Consumer<DivergedHistoryException> outvoted) {
+        this.group = group;
+        this.channels = channels;
+        this.peerDirectory = peerDirectory;
+        this.workers = workers;
+        this.engine = engine;
+        this.applied = applied;
+        this.outvoted = outvoted;
+    }
+
+    /** This member's ledger after its first blocks. Waits for them for a while, because another member may be ahead. */
+    State at(long blocks) throws IOException {
+        long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(APPLY_MILLIS);
+        for (; ; ) {
+            LedgerPoint head = engine.get().head();
+            if (head != null && head.blocks() >= blocks) {
+                return new State(
+                        engine.get().pointAt(blocks).lastHash(), engine.get().rootAt(blocks));
+            }
+            if (System.nanoTime() - end > 0) {
+                throw new IOException("this member does not have " + blocks + " blocks yet");
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    /**
+     * Returns as soon as a majority of the members, this one included, has the same root.
+     *
+     * @throws CannotSignException if there is no such majority now
+     */
+    void requireSameRoot(long blocks, Hash root) throws IOException {
+        if (group.peers().isEmpty()) {
+            throw new CannotSignException("this server belongs to no cluster now, so it signs nothing");
+        }
+        List<CompletableFuture<Boolean>> asked = new ArrayList<>();
+        for (RaftPeer peer : group.others()) {
+            asked.add(MemberService.state(channels.to(peer), blocks, ANSWER_MILLIS)
+                    .thenApply(state -> {
+                        if (!state.root().equals(root)) {
+                            compare();
+                        }
+                        return state.root().equals(root);
+                    }));
+        }
+        int members = asked.size() + 1;
+        QuorumReplies.await(asked, same -> same, members / 2);
+        long same = 1
+                + asked.stream()
+                        .filter(each -> QuorumReplies.arrived(each) && each.join())
+                        .count();
+        if (same <= members / 2) {
+            throw new CannotSignException("nothing is signed without a majority: " + same + " of " + members
+                    + " members report the same root for the first " + blocks + " blocks");
+        }
+    }
+
+    /** Why this member pauses: its ledger differs from another one, and no majority has decided. Empty if it does not. */
+    String pauseReason() {
+        return doubt;
+    }
+
+    /** Called once a second. */
+    void tick() {
+        if (!doubt.isEmpty()) {
+            compare();
+        }
+    }
+
+    /** Compares this member's ledger with all others, after a difference was seen. Returns at once. */
+    void compare() {
+        if (comparing.compareAndSet(false, true)) {
+            workers.execute(() -> {
+                try {
+                    requireMajority();
+                } catch (IOException | RuntimeException e) {
+                    LOG.debug("the ledgers are compared again", e);
+                } finally {
+                    comparing.set(false);
+                }
+            });
+        }
+    }
+
+    /**
+     * Returns as soon as a majority of the members, this one included, has what this one has applied.
+     *
+     * @throws IOException if there is no such majority now
+     */
+    void requireMajority() throws IOException {
+        AppliedPoint own = applied.get();
+        if (own == null) {
+            throw new IOException("this member has applied nothing yet");
+        }
+        Map<RaftPeer, CompletableFuture<Comparison>> asked = new LinkedHashMap<>();
+        for (RaftPeer peer : group.others()) {
+            asked.put(peer, BlockingCalls.start(workers, () -> compareWithPeer(peer, own)));
+        }
+        int members = asked.size() + 1;
+        QuorumReplies.await(asked.values(), Comparison::agrees, members / 2);
+        List<Comparison> verdicts = asked.values().stream()
+                .filter(QuorumReplies::arrived)
+                .map(CompletableFuture::join)
+                .toList();
+        List<String> differences = verdicts.stream()
+                .filter(comparison -> !comparison.agrees())
+                .map(Comparison::difference)
+                .toList();
+        if (verdicts.size() - differences.size() >= members / 2) {
+            doubt = "";
+            asked.forEach(this::reportIfDifferent);
+            return;
+        }
+        if (2 * differences.size() >= members) {
+            DivergedHistoryException stop = new DivergedHistoryException(String.join("; ", differences));
+            outvoted.accept(stop);
+            throw stop;
+        }
+        if (!differences.isEmpty() && doubt.isEmpty()) {
+            doubt = "the ledgers of this cluster differ, and none has a majority: " + String.join("; ", differences)
+                    + ". Start the members that do not answer";
+            LOG.error("{}", doubt);
+        }
+        throw new IOException(doubt.isEmpty() ? "waiting until a majority confirms this member's ledger" : doubt);
+    }
+
+    private void reportIfDifferent(RaftPeer peer, CompletableFuture<Comparison> answer) {
+        CompletableFuture<?> unused = answer.thenAccept(comparison -> {
+            if (!comparison.agrees()) {
+                LOG.error("a ledger differs from that of the majority: {}", comparison.difference());
+                MemberService.compare(channels.to(peer), comparison.blocks(), ANSWER_MILLIS);
+            }
+        });
+    }
+
+    /** @throws IOException if the member does not answer */
+    private Comparison compareWithPeer(RaftPeer peer, AppliedPoint own) throws IOException {
+        try {
+            State state = Task.await(MemberService.state(channels.to(peer), own.blocks(), ANSWER_MILLIS));
+            return compareWithPeer(peer, own.blocks(), state.lastHash());
+        } catch (IOException notThere) {
+            MemberInfo info = peerDirectory.fetchInfo(peer);
+            if (info == null || info.blocks() == 0 || info.blocks() >= own.blocks()) {
+                throw notThere;
+            }
+            MemberInfo.Details details = info.details();
+            if (details.appliedIndex() >= own.index() && details.appliedBlocks() < own.blocks()) {
+                return new Comparison(
+                        details.appliedBlocks(),
+                        info.nodeId() + " has " + details.appliedBlocks() + " blocks after the same writes, and this"
+                                + " member has " + own.blocks());
+            }
+            // It is only behind, such as with a full disk.
+            return compareWithPeer(peer, info.blocks(), Hash.parse(info.lastHash()));
+        }
+    }
+
+    private Comparison compareWithPeer(RaftPeer peer, long blocks, Hash other) throws IOException {
+        Hash own = engine.get().pointAt(blocks).lastHash();
+        return new Comparison(
+                blocks,
+                other.equals(own)
+                        ? ""
+                        : "block " + (blocks - 1) + " has hash " + other + " on " + Voter.nameOf(peer.getId()) + " and "
+                                + own + " here");
+    }
+}

@@ -1,0 +1,156 @@
+package io.blockdb.raft;
+
+import io.blockdb.db.Engine;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.log.AppliedPoint;
+import io.blockdb.raft.log.GroupIds;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftPeer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Notices why a member does not follow its leader, and repairs what can be repaired: a {@link ApplyStall}, a lack of
+ * {@link ReplicationProgress}, or {@link DeadConnectionDetector}. Any other failure lasts until the process ends.
+ *
+ * <p>Threading: {@link #check} and {@link #repair} each in one thread at a time; the other methods in any.
+ */
+final class FaultMonitor {
+    private static final Logger LOG = LoggerFactory.getLogger(FaultMonitor.class);
+
+    /** The entries that wait to be applied may take this share of the heap, in all shards together. */
+    private static final int BACKLOG_SHARE = 8;
+
+    private final String nodeId;
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
+    private final Proposer proposer;
+    private final SnapshotInstaller snapshotInstaller;
+    private final Executor workers;
+    private final ApplyStall applyStall;
+    private final ReplicationProgress progress;
+    private final StallWatchdog watchdog;
+    private final DeadConnectionDetector deadConnections;
+
+    private volatile @Nullable Throwable failure;
+
+    FaultMonitor(
+            RaftHost host,
+            MemberConfig config,
+            ReplicationGroup group,
+            MemberChannels channels,
+            Proposer proposer,
+            SnapshotInstaller snapshotInstaller,
+            Executor workers,
+            Supplier<Engine> engine,
+            Supplier<@Nullable AppliedPoint> applied) {
+        this.nodeId = config.nodeId();
+        this.group = group;
+        this.channels = channels;
+        this.proposer = proposer;
+        this.snapshotInstaller = snapshotInstaller;
+        this.workers = workers;
+        this.applyStall = new ApplyStall(
+                config.nodeId(),
+                group,
+                proposer,
+                () -> config.options().environment().fileSystem().usableSpace(config.directory()),
+                () -> engine.get().writableBytes(),
+                Runtime.getRuntime().maxMemory() / BACKLOG_SHARE / host.settings.shards());
+        this.progress = new ReplicationProgress(group, channels, engine, applied);
+        this.watchdog = new StallWatchdog(
+                config.nodeId() + " in " + GroupIds.name(group.shard()),
+                config.times().watchdog(),
+                this::reconnect,
+                this::restart);
+        this.deadConnections = new DeadConnectionDetector(
+                group, host.demands.of(group.shard()), peer -> workers.execute(() -> group.reconnect(peer)));
+    }
+
+    /** As {@link RaftMember#failure}. */
+    @Nullable
+    Throwable failure() {
+        return failure;
+    }
+
+    /** As {@link ApplyStall#cause}. */
+    @Nullable
+    Throwable delay() {
+        return applyStall.cause();
+    }
+
+    /** As {@link ReplicationProgress#problem}. */
+    String lag() {
+        return progress.problem();
+    }
+
+    long reconnects() {
+        return watchdog.reconnects();
+    }
+
+    long restarts() {
+        return watchdog.restarts();
+    }
+
+    /** This member takes no more writes until it is restarted. */
+    void fail(Throwable cause) {
+        failure = cause;
+        proposer.failAll(cause);
+    }
+
+    /** As {@link LedgerStateMachine.Listener#delayed}. */
+    boolean delayed(IOException cause, long backlogBytes) {
+        boolean triesAgain = applyStall.begin(cause, backlogBytes);
+        if (!triesAgain) {
+            workers.execute(applyStall::tick);
+        }
+        return triesAgain;
+    }
+
+    /** An entry was applied. */
+    void applied() {
+        applyStall.end();
+    }
+
+    /** Called once a second. Returns at once. */
+    void check() {
+        progress.check();
+        deadConnections.check();
+    }
+
+    /**
+     * Called once a second. May take seconds.
+     *
+     * @param entered whether this member belongs to its group and has caught up
+     */
+    void repair(boolean entered) {
+        if (applyStall.tick() || failure != null || applyStall.cause() != null) {
+            return;
+        }
+        if (entered && group.hasStopped()) {
+            Throwable cause = new IOException("Raft has stopped on this member; the messages before this one say why");
+            LOG.error("{} has left its group: {}", nodeId, cause.getMessage());
+            fail(cause);
+        } else {
+            watchdog.check(group.peers().stream().anyMatch(group::isSelf) ? progress.stalledMillis() : 0);
+        }
+    }
+
+    private void reconnect() {
+        for (RaftPeer peer : group.others()) {
+            channels.reconnect(peer);
+            workers.execute(() -> group.reconnect(peer.getId()));
+        }
+        channels.closeStreams();
+    }
+
+    /** A transfer of blocks ends with a restart anyway. */
+    private void restart() throws IOException {
+        if (!snapshotInstaller.isRunning()) {
+            group.restart(proposer::abandon);
+        }
+    }
+}

@@ -1,0 +1,187 @@
+package io.blockdb.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.Engine;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.raft.MemberService.BlockSink;
+import io.blockdb.raft.MemberService.SubmitOutcome;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.AppliedPoint;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a member answers to the others.
+ *
+ * <p>Threading: any thread.
+ */
+final class MemberRequestHandler implements MemberService.Handler {
+    private static final long COSIGN_WAIT_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long COSIGN_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+    private final RaftMember member;
+    private final CommitPushRpc.AwaitedCommits awaitedCommits;
+    private final Membership membership;
+    private final DivergenceDetector divergenceDetector;
+    private final MemberKeys keys;
+    private final ErasureTracker erasureTracker;
+    private final LogPurger purge;
+
+    private volatile Function<byte[], CompletableFuture<byte[]>> program =
+            question -> CompletableFuture.failedFuture(new IOException("this member answers no questions"));
+
+    MemberRequestHandler(
+            RaftMember member,
+            CommitPushRpc.AwaitedCommits awaitedCommits,
+            Membership membership,
+            DivergenceDetector divergenceDetector,
+            MemberKeys keys,
+            ErasureTracker erasureTracker,
+            LogPurger purge) {
+        this.member = member;
+        this.awaitedCommits = awaitedCommits;
+        this.membership = membership;
+        this.divergenceDetector = divergenceDetector;
+        this.keys = keys;
+        this.erasureTracker = erasureTracker;
+        this.purge = purge;
+    }
+
+    /** As {@link RaftMember#answerWith}. */
+    void answerWith(Function<byte[], CompletableFuture<byte[]>> handler) {
+        program = handler;
+    }
+
+    private Engine engine() {
+        return member.openDatabase().engine();
+    }
+
+    @Override
+    public MemberInfo info() {
+        AppliedPoint point = member.applied();
+        LedgerPoint head = engine().head();
+        MemberInfo.Details details = new MemberInfo.Details(
+                member.joiner().peerId(),
+                member.problem(),
+                member.canLead(),
+                member.canSign(),
+                member.group().peers().stream().map(Voter::of).toList(),
+                point == null ? -1 : point.index(),
+                point == null ? 0 : point.blocks(),
+                head == null ? 0 : head.entries(),
+                member.host().supersededBy(),
+                member.joiner().formerEnd());
+        List<String> upgraded = Stream.concat(
+                        Stream.of(member.joiner().peerId()), member.gate().upgraded())
+                .toList();
+        return MemberInfo.of(member.host().config, member.group(), engine(), purge, details, upgraded);
+    }
+
+    @Override
+    public MemberInfo confirm() throws IOException {
+        return membership.confirm();
+    }
+
+    @Override
+    public List<String> keys() throws IOException {
+        return keys.held();
+    }
+
+    @Override
+    public SubmitOutcome propose(String caller, byte[] proposal) {
+        return awaitedCommits.whileProposing(caller, () -> member.submit(proposal));
+    }
+
+    @Override
+    public LogState logState(@Nullable String reader) {
+        LogState state = LogState.of(member.group().division());
+        if (reader != null) {
+            awaitedCommits.reads(reader, state.committed());
+        }
+        return state;
+    }
+
+    @Override
+    public void change(MembershipChange change) throws IOException {
+        membership.change(change);
+    }
+
+    @Override
+    public void invite(String raftAddress) {
+        member.joiner().invite(raftAddress);
+    }
+
+    @Override
+    public void onRemoved() throws IOException {
+        member.joiner().onRemoved();
+    }
+
+    @Override
+    public DivergenceDetector.State state(long blocks) throws IOException {
+        return divergenceDetector.at(blocks);
+    }
+
+    @Override
+    public void compare() {
+        divergenceDetector.compare();
+    }
+
+    @Override
+    public byte[] checkpoint(long height) throws IOException {
+        awaitBlocks(height + 1);
+        Checkpoint signed = member.database().checkpoint();
+        if (signed.treeSize() <= height) {
+            throw new IOException("this member does not have block " + height + " yet");
+        }
+        return signed.note().getBytes(UTF_8);
+    }
+
+    @Override
+    public byte[] cosign(byte[] note) throws IOException {
+        Checkpoint signed;
+        try {
+            signed = Checkpoint.parse(note);
+        } catch (MalformedException e) {
+            throw new IOException("this is no checkpoint: " + e.getMessage(), e);
+        }
+        awaitBlocks(signed.treeSize());
+        return member.database().cosign(signed).note().getBytes(UTF_8);
+    }
+
+    /** The member that asks may be ahead. */
+    private void awaitBlocks(long blocks) {
+        long begin = System.nanoTime();
+        while (engine().publishedBlocks() < blocks && System.nanoTime() - begin < COSIGN_WAIT_NANOS) {
+            LockSupport.parkNanos(COSIGN_STEP_NANOS);
+        }
+    }
+
+    @Override
+    public byte[] erased(byte[] erasure) throws IOException {
+        return erasureTracker.answer(erasure);
+    }
+
+    @Override
+    public CompletableFuture<byte[]> question(byte[] question) {
+        return program.apply(question);
+    }
+
+    @Override
+    public void sendBlocks(long fromHeight, BlockSink sink) throws IOException {
+        AppliedPoint point = member.applied();
+        BlockTransfer.send(
+                engine(),
+                fromHeight,
+                point == null ? new AppliedPoint(0, -1, BlockTransfer.blocks(engine())) : point,
+                sink);
+    }
+}

@@ -1,0 +1,172 @@
+package io.blockdb.raft;
+
+import io.blockdb.io.Environment.Clock;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.Voter;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks other servers what they hold, and remembers what the members have said. The Raft configuration is the only list of
+ * the members; what else is known of them, they say themselves.
+ *
+ * <p>Threading: any thread.
+ */
+final class PeerDirectory {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerDirectory.class);
+
+    /** How long a server has to answer. */
+    private static final long ANSWER_MILLIS = 1_000;
+
+    private final ReplicationGroup group;
+    private final MemberChannels channels;
+    private final Executor workers;
+    private final Clock clock;
+    private final Supplier<MemberInfo> self;
+    private final Consumer<MemberInfo> met;
+
+    private final Map<RaftPeerId, CachedInfo> answers = new ConcurrentHashMap<>();
+    private final Set<RaftPeerId> silent = ConcurrentHashMap.newKeySet();
+    private volatile List<MemberStatus> newest = List.of();
+
+    private record CachedInfo(MemberInfo info, long time, long clockOffsetMillis) {}
+
+    /**
+     * @param self what this member says of itself
+     * @param met gets every answer, also that of a stranger
+     */
+    PeerDirectory(
+            ReplicationGroup group,
+            MemberChannels channels,
+            Executor workers,
+            Clock clock,
+            Supplier<MemberInfo> self,
+            Consumer<MemberInfo> met) {
+        this.group = group;
+        this.channels = channels;
+        this.workers = workers;
+        this.clock = clock;
+        this.self = self;
+        this.met = met;
+    }
+
+    /** What this member says of itself. */
+    MemberInfo self() {
+        return self.get();
+    }
+
+    /** What the server at an address says of itself, whoever it is. Null if it does not answer in time. */
+    @Nullable
+    MemberInfo infoAt(String address) {
+        try {
+            MemberInfo info = MemberService.info(channels.to(address), ANSWER_MILLIS);
+            met.accept(info);
+            return info;
+        } catch (IOException e) {
+            LOG.debug("{} does not say what it holds: {}", address, e.toString());
+            return null;
+        }
+    }
+
+    /** What a member says of itself. Null if it does not answer in time, or if another server has its address. */
+    @Nullable
+    MemberInfo fetchInfo(RaftPeer member) {
+        long before = clock.micros();
+        MemberInfo info = infoAt(member.getAddress());
+        if (info == null || !info.is(member.getId())) {
+            silent.add(member.getId());
+            return null;
+        }
+        long offset = offset(before, info.time(), clock.micros());
+        answers.put(member.getId(), new CachedInfo(info, System.nanoTime(), TimeUnit.MICROSECONDS.toMillis(offset)));
+        silent.remove(member.getId());
+        return info;
+    }
+
+    /** What those of the other members say that answer. Takes up to a second. */
+    List<MemberInfo> fetchAll() {
+        List<MemberInfo> all = new ArrayList<>();
+        group.others().stream()
+                .map(member -> CompletableFuture.supplyAsync(() -> Optional.ofNullable(fetchInfo(member)), workers))
+                .toList()
+                .forEach(answer -> answer.join().ifPresent(all::add));
+        return all;
+    }
+
+    /** Whether a member did not answer when it was last asked. */
+    boolean wasUnreachable(RaftPeer member) {
+        return silent.contains(member.getId());
+    }
+
+    /** How far another clock is off at least, if it was read between two times of this one. */
+    static long offset(long before, long other, long after) {
+        return other > after ? other - after : Math.min(0, other - before);
+    }
+
+    /** All members, this one first. Takes up to a second. */
+    List<MemberStatus> members() {
+        List<MemberInfo> answered = fetchAll();
+        MemberInfo own = self.get();
+        List<MemberStatus> members = new ArrayList<>();
+        members.add(status(own, new CachedInfo(own, System.nanoTime(), 0), true, true));
+        for (RaftPeer peer : group.others()) {
+            CachedInfo last = answers.get(peer.getId());
+            if (last != null) {
+                members.add(status(own, last, answered.stream().anyMatch(info -> info.is(peer.getId())), false));
+            } else if (!Voter.nameOf(peer.getId()).equals(own.nodeId())) {
+                members.add(MemberStatus.neverContacted(peer, own.erasedBlocks() > 0));
+            }
+        }
+        newest = List.copyOf(members);
+        return members;
+    }
+
+    /** The result of the last {@link #members}. A member that serves asks every few seconds. */
+    List<MemberStatus> newest() {
+        return newest;
+    }
+
+    private MemberStatus status(MemberInfo own, CachedInfo answer, boolean reachable, boolean self) {
+        MemberInfo info = answer.info();
+        return new MemberStatus(
+                info.nodeId(),
+                info.raftAddress(),
+                info.httpAddress(),
+                reachable ? info.role() : "",
+                info.term(),
+                reachable ? nodeAt(info.leader()) : "",
+                info.blocks(),
+                info.lastHash(),
+                self ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - answer.time()),
+                answer.clockOffsetMillis(),
+                info.holdsErased() || info.blocks() < own.erasedBlocks(),
+                reachable,
+                self,
+                reachable ? info.details().problem() : MemberStatus.SILENT);
+    }
+
+    /** Name of the member with a Raft address, empty if there is none. */
+    String nodeAt(String raftAddress) {
+        for (RaftPeer peer : group.peers()) {
+            if (peer.getAddress().equals(raftAddress)) {
+                return Voter.nameOf(peer.getId());
+            }
+        }
+        return "";
+    }
+}

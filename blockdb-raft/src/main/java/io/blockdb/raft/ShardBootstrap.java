@@ -1,0 +1,153 @@
+package io.blockdb.raft;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.raft.calls.Calls;
+import io.blockdb.raft.calls.MemberChannels;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.log.DurableFile;
+import io.blockdb.raft.placement.Holder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Forms the groups of the shards while a cluster is formed. The server with the best copy of a shard forms its group: in a
+ * new or restored cluster that is one server for all, and after a recovery it may be another one for each.
+ *
+ * <p>This happens only while all peers answer and none belongs to a cluster. So a shard whose members are away is never
+ * replaced by an older copy. The group of shard 0 comes last.
+ *
+ * <p>Threading: one thread.
+ */
+final class ShardBootstrap {
+    private static final Logger LOG = LoggerFactory.getLogger(ShardBootstrap.class);
+    private static final long ANSWER_MILLIS = 1_000;
+
+    /** The check reads the outcome of every transaction of a shard. */
+    private static final Duration CHECK = Duration.ofHours(1);
+
+    private final RaftHost host;
+    private final Calls calls;
+    private final Holder local;
+
+    ShardBootstrap(RaftHost host, Calls calls, Holder local) {
+        this.host = host;
+        this.calls = calls;
+        this.local = local;
+    }
+
+    /** Does this server's part while another one forms the cluster. */
+    void assist() throws IOException {
+        for (int shard = 1; shard < host.settings.shards(); shard++) {
+            if (host.member(shard) != null) {
+                MemberInfo best = best(shard);
+                if (best != null && isOwn(best)) {
+                    form(shard);
+                }
+            }
+        }
+    }
+
+    /**
+     * Returns once every shard but shard 0 has a group.
+     *
+     * @param first this server's replica of shard 0
+     * @throws IOException with the reason if that is not so yet
+     */
+    void complete(RaftMember first) throws IOException {
+        List<MemberInfo> copies = new ArrayList<>(List.of(first.info()));
+        String waiting = "";
+        for (int shard = 1; shard < host.settings.shards(); shard++) {
+            MemberInfo best = best(shard);
+            if (best == null || (best.group() == null && !isOwn(best))) {
+                waiting = "waiting for the best copy of shard " + shard;
+            } else {
+                copies.add(best);
+            }
+        }
+        if (!waiting.isEmpty()) {
+            throw new IOException(waiting);
+        }
+        reportBrokenTransactions(copies);
+        for (int shard = 1; shard < host.settings.shards(); shard++) {
+            if (isOwn(copies.get(shard))) {
+                form(shard);
+            }
+        }
+    }
+
+    private boolean isOwn(MemberInfo copy) {
+        return copy.nodeId().equals(host.config.nodeId());
+    }
+
+    private void form(int shard) throws IOException {
+        RaftMember member = host.member(shard);
+        if (member != null && member.group().id() == null) {
+            member.joiner().form();
+        }
+    }
+
+    /** The copy of a shard that forms its group, or has. Null while a server applies its former log. */
+    private @Nullable MemberInfo best(int shard) throws IOException {
+        List<MemberInfo> copies = copies(shard);
+        if (copies.isEmpty()) {
+            throw new IOException("no server has a copy of shard " + shard
+                    + ". Restore a backup into the data directory" + " of another server, and add that to --peers");
+        }
+        for (MemberInfo copy : copies) {
+            if (copy.group() != null) {
+                return copy;
+            }
+        }
+        BootstrapPlanner.Step step = BootstrapPlanner.among(copies);
+        RaftMember own = host.member(shard);
+        if (step instanceof BootstrapPlanner.Step.Replay replay && isOwn(replay.node()) && own != null) {
+            own.joiner().replayFormerLog();
+        }
+        return step instanceof BootstrapPlanner.Step.Form form ? form.node() : null;
+    }
+
+    private List<MemberInfo> copies(int shard) throws IOException {
+        List<MemberInfo> copies = new ArrayList<>();
+        RaftMember own = host.member(shard);
+        if (own != null) {
+            copies.add(own.info());
+        }
+        MemberChannels toShard = new MemberChannels(host.channels, shard);
+        for (String peer : host.config.peers()) {
+            MemberInfo copy = MemberService.infoIfHeld(toShard.to(peer), ANSWER_MILLIS);
+            if (copy != null) {
+                copies.add(copy);
+            }
+        }
+        copies.removeIf(copy -> copy.blocks() == 0);
+        return copies;
+    }
+
+    /** The copies of different shards may end at different times, so one may have a transaction that another lacks. */
+    private void reportBrokenTransactions(List<MemberInfo> copies) throws IOException {
+        List<Long> entries =
+                copies.stream().map(copy -> copy.details().entries()).toList();
+        SortedSet<String> broken = new TreeSet<>();
+        for (int shard = 0; shard < copies.size(); shard++) {
+            MemberInfo copy = copies.get(shard);
+            Voter server = new Voter(copy.nodeId(), copy.details().peerId(), copy.raftAddress());
+            Holder holder = isOwn(copy) ? local : calls.at(server, Holder.class, 0, CHECK);
+            broken.addAll(holder.brokenTransactions(shard, entries));
+        }
+        if (!broken.isEmpty()) {
+            Path file = host.directory.resolve("LOST_TRANSACTIONS");
+            DurableFile.replace(file, (String.join("\n", broken) + "\n").getBytes(UTF_8));
+            broken.forEach(id -> LOG.warn("transaction {} was committed, but a shard has lost its part", id));
+            LOG.warn("{} transactions are incomplete, and need to be corrected; {} lists them", broken.size(), file);
+        }
+    }
+}

@@ -1,0 +1,286 @@
+package io.blockdb.raft;
+
+import io.blockdb.db.Options;
+import io.blockdb.db.Resources;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.calls.Calls;
+import io.blockdb.raft.calls.MemberRefusedException;
+import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.placement.Balancer;
+import io.blockdb.raft.placement.ClusterTopology;
+import io.blockdb.raft.placement.Holder;
+import io.blockdb.raft.placement.Placement;
+import io.blockdb.raft.placement.ReplicaStatus;
+import io.blockdb.raft.placement.ShardLocator;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * A member of a cluster with shards. It holds some of them, knows where the others are, and moves them while it leads shard 0.
+ *
+ * <p>Threading: any thread.
+ */
+public final class ShardedMember implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ShardedMember.class);
+    private static final long IDLE_MILLIS = 1_000;
+    private static final long BUSY_MILLIS = 200;
+
+    /** How long {@link #remove} waits. The request that asks for it has little more. */
+    private static final long REMOVE_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+    private final Resources resources;
+    private final RaftHost host;
+    private final LocalReplicas local;
+    private final ExecutorService workers =
+            Executors.newCachedThreadPool(task -> MemberThreads.daemon(task, "blockdb-shards"));
+    private final Calls calls;
+    private final ShardLocator locator;
+
+    /** Members whose removal was asked for here, and was not answered with success yet. */
+    private final Set<String> removing = ConcurrentHashMap.newKeySet();
+
+    private volatile @Nullable ShardLayout layout;
+    private volatile boolean closed;
+
+    /** Whether this member has once held all shards that it should. */
+    private volatile boolean placed;
+
+    /**
+     * Creates a member that does not run yet. All shards share the memory and the open files that the options give one database.
+     *
+     * @throws IOException if the port is taken, or the JVM has too little direct memory
+     */
+    public ShardedMember(MemberConfig config, ShardSettings settings) throws IOException {
+        RaftSettings.requireMemory(settings.shards()); // Any member may come to hold all of them.
+        Options one = config.options();
+        this.resources = new Resources(
+                one.pageCacheSize(),
+                one.memtableSizeLimit() * one.memtablesMax(),
+                Math.max(2, Runtime.getRuntime().availableProcessors() / 2));
+        Options each = one.withResources(resources)
+                .withOpenSegmentsMax(Math.max(4, one.openSegmentsMax() / settings.shards()))
+                .withOpenSstablesMax(Math.max(16, one.openSstablesMax() / settings.shards()));
+        this.host = new RaftHost(config.at(config.directory(), each), settings);
+        this.calls = new Calls(host.channels, workers);
+        this.local = new LocalReplicas(host, calls);
+        this.locator = new ShardLocator(config.raftAddress(), local::replicas, calls, workers);
+        calls.serve(Holder.class, 0, local);
+    }
+
+    /**
+     * Starts all replicas, and returns that of shard 0 before it belongs to a cluster.
+     *
+     * @throws IOException if a database cannot be opened, or was created with other settings
+     */
+    public RaftMember start() throws IOException {
+        try {
+            RaftMember first = local.openAll();
+            host.start(List.of(calls.service()));
+            Balancer balancer = new Balancer(calls);
+            repeat(() -> {
+                ClusterTopology topology = locator.refresh();
+                locator.cancelCallsToUnreachable();
+                return !notReadyReason().isEmpty()
+                        || topology.replicas().stream()
+                                        .filter(ReplicaStatus::leads)
+                                        .count()
+                                < count();
+            });
+            repeat(() ->
+                    first.isLeader() && first.waitingFor().isEmpty() && balancer.step(locator.refresh(), layout()));
+            return first;
+        } catch (IOException | RuntimeException e) {
+            host.closeAfter(e);
+            resources.close();
+            throw e;
+        }
+    }
+
+    /** Runs a task until this member is closed: about once a second, and sooner if it returns true. */
+    public void repeat(Callable<Boolean> task) {
+        workers.execute(() -> {
+            while (!closed) {
+                boolean busy = false;
+                try {
+                    busy = task.call();
+                } catch (Exception e) {
+                    LOG.atLevel(closed ? Level.DEBUG : Level.WARN).setCause(e).log("upkeep of the shards failed");
+                }
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(busy ? BUSY_MILLIS : IDLE_MILLIS));
+            }
+        });
+    }
+
+    /** Runs tasks that may block. It has a thread for each. */
+    public Executor workers() {
+        return workers;
+    }
+
+    /** The number of shards. */
+    public int count() {
+        return host.settings.shards();
+    }
+
+    /**
+     * The ledgers of the shards.
+     *
+     * @throws NotServedException until this server has founded or copied shard 0
+     */
+    public ShardLayout layout() throws IOException {
+        ShardLayout known = layout;
+        RaftMember first = host.member(0);
+        if (known == null && first != null && first.openDatabase().engine().head() != null) {
+            known = first.openDatabase().shard().layout();
+            layout = known;
+        }
+        if (known == null) {
+            throw new NotServedException("this server does not belong to a cluster yet");
+        }
+        return known;
+    }
+
+    /**
+     * Offers an interface on every replica of this server, and returns the way to call it on any shard. All members must offer
+     * the same interfaces.
+     *
+     * @param patience how long a caller waits for another member
+     * @param implementation makes the implementation for one call, from the number of a shard and its replica
+     */
+    public <T> ShardService<T> offer(
+            Class<T> type, Duration patience, BiFunction<Integer, RaftMember, T> implementation) {
+        ShardService<T> service = new ShardService<>(type, implementation, patience, local, locator, calls);
+        IntStream.range(0, count()).forEach(service::serve);
+        return service;
+    }
+
+    /** This server's replica of a shard in whatever state, or null. */
+    public @Nullable RaftMember held(int shard) {
+        return host.member(shard);
+    }
+
+    /** This server's replica of a shard if it takes requests, or null. It may move away a moment later. */
+    public @Nullable RaftMember serving(int shard) {
+        return local.serving(shard);
+    }
+
+    /** As {@link #serving}. Unless the result is null, the replica waits for {@link #release} before it moves away. */
+    public @Nullable RaftMember acquire(int shard) {
+        return local.acquire(shard);
+    }
+
+    /** Ends the use that {@link #acquire} has begun. */
+    public void release(int shard) {
+        local.release(shard);
+    }
+
+    /** Asks all servers for the state of their replicas. Takes up to a second. */
+    public ClusterTopology topology() {
+        return locator.refresh();
+    }
+
+    /** The newest {@link #topology}. It is about a second old. */
+    public ClusterTopology lastTopology() {
+        return locator.newest();
+    }
+
+    /**
+     * Why the next member may not be stopped yet; empty if this one holds and follows all that it should.
+     *
+     * <p>That is each shard that has this member as a voter, also under an id that it has lost. After its start it is also each
+     * shard that is planned for it. Later moves do not count, or a change of the members would make all unready at once.
+     */
+    public String notReadyReason() throws IOException {
+        ClusterTopology topology = lastTopology();
+        RaftMember first = host.member(0);
+        Voter self = Voter.of(host.self());
+        if (first == null
+                || !first.waitingFor().isEmpty()
+                || !topology.members().contains(self)) {
+            return "this server does not belong to a cluster yet";
+        }
+        Placement planned = placed ? null : topology.placement(layout());
+        for (int shard = 0; shard < count(); shard++) {
+            boolean needed = ClusterTopology.names(topology.voters(shard), self.nodeId())
+                    || (planned != null && planned.holders(shard).contains(self.nodeId()));
+            String reason = needed && !local.isLeaving(shard) ? notReadyReason(topology, shard, self) : "";
+            if (!reason.isEmpty()) {
+                return "shard " + shard + ": " + reason;
+            }
+        }
+        placed = true;
+        return "";
+    }
+
+    private String notReadyReason(ClusterTopology topology, int shard, Voter self) {
+        RaftMember member = host.member(shard);
+        if (topology.leader(shard) == null) {
+            return "it has no leader with a majority now";
+        }
+        if (member == null || !topology.voters(shard).contains(self)) {
+            return "waiting until it is copied to this member";
+        }
+        return member.notReadyReason();
+    }
+
+    /**
+     * Removes a member, and returns when other members have taken over its shards.
+     *
+     * @throws MemberRefusedException if it cannot be removed, and why
+     * @throws NotServedException if shards are still moving; the next call goes on waiting
+     */
+    public void remove(String nodeId) throws IOException {
+        long begin = System.nanoTime();
+        ClusterTopology topology = topology();
+        boolean goesOn = !ClusterTopology.names(topology.members(), nodeId)
+                && (removing.contains(nodeId) || shardsOn(topology, nodeId) > 0);
+        if (!goesOn) {
+            Objects.requireNonNull(host.member(0)).remove(nodeId);
+        }
+        removing.add(nodeId);
+        for (long left; (left = shardsOn(topology(), nodeId)) > 0; ) {
+            if (System.nanoTime() - begin > REMOVE_NANOS) {
+                throw new NotServedException(
+                        "'" + nodeId + "' was removed, but " + left + " of its shards have not moved yet."
+                                + " Keep its server running, and repeat the request until it succeeds");
+            }
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(BUSY_MILLIS));
+        }
+        removing.remove(nodeId);
+    }
+
+    private long shardsOn(ClusterTopology topology, String nodeId) {
+        return IntStream.range(1, count())
+                .filter(shard -> ClusterTopology.names(topology.voters(shard), nodeId)
+                        || (topology.of(shard).isEmpty() && !topology.members().isEmpty()))
+                .count();
+    }
+
+    /** Answers the calls in progress, hands over every lead, and closes all databases. */
+    @Override
+    public void close() throws IOException {
+        closed = true;
+        local.stop();
+        try (resources) {
+            host.close();
+        } finally {
+            workers.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.blockdb.shards;
+
+import io.blockdb.db.Batch;
+import io.blockdb.db.Condition;
+import io.blockdb.db.DuplicateKeyException;
+import io.blockdb.db.Operation;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.WriteBatch;
+import io.blockdb.proof.ShardLayout;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A batch or a transaction, divided among the shards. The shard that is named first is its home.
+ *
+ * <p>Threading: one thread fills it; afterwards any thread may read it.
+ */
+final class PartitionedBatch {
+    private final ShardLayout layout;
+    private final String author;
+    private final byte @Nullable [] requestId;
+    private final Map<Integer, ShardReadWriteSet> shares = new LinkedHashMap<>();
+
+    /** The shard of each operation. */
+    private final List<Integer> order = new ArrayList<>();
+
+    PartitionedBatch(ShardLayout layout, String author, byte @Nullable [] requestId) {
+        this.layout = layout;
+        this.author = author;
+        this.requestId = requestId;
+    }
+
+    /** Divides a batch whose conditions are about keys. Those on rights would add shard 0 to every batch, and are left out. */
+    static PartitionedBatch of(ShardLayout layout, WriteBatch batch) {
+        PartitionedBatch partitioned = new PartitionedBatch(layout, batch.author(), batch.requestId());
+        batch.operations().forEach(partitioned::write);
+        batch.conditions().stream()
+                .filter(condition -> !condition.isOnRights())
+                .forEach(condition -> partitioned.expect((Condition.OfKey) condition));
+        return partitioned;
+    }
+
+    void write(Operation operation) {
+        if (operation instanceof Operation.Put put) {
+            write(layout.shardOf(put.table(), put.key()), put);
+        } else {
+            Operation.Delete delete = (Operation.Delete) operation;
+            write(layout.shardOf(delete.table(), delete.key()), delete);
+        }
+    }
+
+    void write(int shard, Operation operation) {
+        readWriteSet(shard).operations().add(operation);
+        order.add(shard);
+    }
+
+    void expect(Condition.OfKey condition) {
+        expect(layout.shardOf(condition.table(), condition.key()), condition);
+    }
+
+    void expect(int shard, Condition condition) {
+        readWriteSet(shard).conditions().add(condition);
+    }
+
+    /** Only the home records the request id. */
+    ShardReadWriteSet readWriteSet(int shard) {
+        return shares.computeIfAbsent(
+                shard,
+                unused -> new ShardReadWriteSet(
+                        author, new ArrayList<>(), new ArrayList<>(), shares.isEmpty() ? requestId : null));
+    }
+
+    int home() {
+        return shares.keySet().iterator().next();
+    }
+
+    /** All its shards, the home first. */
+    List<Integer> shards() {
+        return List.copyOf(shares.keySet());
+    }
+
+    /** Its shards without the home. */
+    List<Integer> parts() {
+        return shards().subList(1, shares.size());
+    }
+
+    boolean writes() {
+        return !order.isEmpty();
+    }
+
+    /** @throws IllegalArgumentException if all shares together exceed the limits of one batch */
+    void checkLimits() {
+        List<Operation> operations = new ArrayList<>();
+        List<Condition> conditions = new ArrayList<>();
+        for (ShardReadWriteSet readWriteSet : shares.values()) {
+            operations.addAll(readWriteSet.operations());
+            conditions.addAll(readWriteSet.conditions());
+        }
+        if (writes()) {
+            Batch unused = new Batch(
+                    author, operations, Collections.nCopies(operations.size(), Batch.NO_SALT), requestId, conditions);
+        }
+    }
+
+    /** One refusal for those of several shards, with the numbers that the operations have in the whole batch. */
+    RefusedException refusal(Map<Integer, RefusedException> byShard) {
+        RefusedException first = Collections.min(byShard.values(), Comparator.comparing(RefusedException::reason));
+        List<Integer> numbers = new ArrayList<>();
+        byShard.forEach((shard, refused) -> {
+            if (refused.reason() == first.reason()) {
+                int[] ofShard = IntStream.range(0, order.size())
+                        .filter(i -> order.get(i).equals(shard))
+                        .toArray();
+                refused.operations().forEach(number -> numbers.add(ofShard[number]));
+            }
+        });
+        if (numbers.isEmpty()) {
+            return first;
+        }
+        numbers.sort(null);
+        return switch (first.reason()) {
+            case DUPLICATE_KEY ->
+                new DuplicateKeyException(
+                        numbers,
+                        "the keys of operations " + numbers + " already exist with other values; nothing was written");
+            case PARTLY_STORED ->
+                new RefusedException(
+                        Reason.PARTLY_STORED,
+                        numbers,
+                        "operations " + numbers + " are already in a ledger, but not this batch as a whole;"
+                                + " write the others in a separate batch; nothing was written");
+            case KEY_TWICE ->
+                new RefusedException(
+                        Reason.KEY_TWICE,
+                        numbers,
+                        "an earlier operation of the batch writes the same key; a batch may write a key once");
+            default -> new RefusedException(first.reason(), numbers, String.valueOf(first.getMessage()));
+        };
+    }
+}

@@ -1,0 +1,318 @@
+package io.blockdb.shards;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Commit;
+import io.blockdb.db.LockedException;
+import io.blockdb.db.Operation;
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.RefusedException.Reason;
+import io.blockdb.db.TableInfo;
+import io.blockdb.db.TablePolicy;
+import io.blockdb.ledger.DiskFullException;
+import io.blockdb.proof.CommitRecord;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.raft.calls.BlockingCalls;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Commits transactions over several shards in two phases. Any member coordinates the transactions of its own clients. It
+ * stores nothing: if it stops, {@link InDoubtResolver} ends what it has left open.
+ *
+ * <p>Threading: any thread. Calls block.
+ */
+final class TwoPhaseCoordinator {
+    private static final Logger LOG = LoggerFactory.getLogger(TwoPhaseCoordinator.class);
+
+    /** How long a batch is tried again after it has given way. */
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final int DOUBLINGS_MAX = 6;
+    private static final int ID_BYTES = 16;
+
+    private final ShardRouter router;
+    private final String nodeId;
+    private final LongSupplier micros;
+    private final SecureRandom random = new SecureRandom();
+
+    /** @param micros the time, which only decides who gives way */
+    TwoPhaseCoordinator(ShardRouter router, String nodeId, LongSupplier micros) {
+        this.router = router;
+        this.nodeId = nodeId;
+        this.micros = micros;
+    }
+
+    long now() {
+        return micros.getAsLong();
+    }
+
+    String newId() {
+        byte[] bytes = new byte[ID_BYTES];
+        random.nextBytes(bytes);
+        return nodeId + "~" + HexFormat.of().formatHex(bytes);
+    }
+
+    /** Writes a batch. Each attempt is a transaction of its own, and keeps the age of the first. */
+    ShardCommit write(PartitionedBatch batch) throws IOException {
+        if (batch.parts().isEmpty()) {
+            return new ShardCommit(batch.home(), router.write(batch.home(), batch.readWriteSet(batch.home())), null);
+        }
+        long age = now();
+        long begin = System.nanoTime();
+        for (int attempt = 0; ; attempt++) {
+            try {
+                return commit(newId(), age, batch);
+            } catch (RefusedException e) {
+                if (e.reason() != Reason.LOCKED && e.reason() != Reason.TRANSACTION_ENDED) {
+                    return repeated(batch, e);
+                }
+                if (System.nanoTime() - begin > RETRY_NANOS) {
+                    throw new LockedException(
+                            null, "the batch was tried " + (attempt + 1) + " times: " + e.getMessage());
+                }
+            }
+            LockSupport.parkNanos(
+                    ThreadLocalRandom.current().nextLong(PAUSE_NANOS << Math.min(attempt, DOUBLINGS_MAX)));
+        }
+    }
+
+    /**
+     * Makes one attempt, and returns as soon as the home has decided.
+     *
+     * @throws OutcomeUnknownException if the home does not say what it has decided. After any other failure the transaction
+     *     will never be committed
+     */
+    ShardCommit commit(String id, long age, PartitionedBatch partitioned) throws IOException {
+        partitioned.checkLimits();
+        int home = partitioned.home();
+        Operation.Decide decide = new Operation.Decide(
+                id,
+                prepare(partitioned, new Operation.Prepare(id, router.layout().ledger(home), age)));
+        Commit commit;
+        try {
+            commit = router.step(home, shard -> shard.decide(partitioned.readWriteSet(home), decide, age));
+        } catch (IOException | RuntimeException e) {
+            // Even after a refusal, an earlier copy of the call may be on its way. Only an entry in the home ends that.
+            OutcomeEntry outcomeEntry = abort(home, id);
+            if (!outcomeEntry.outcome().committed()) {
+                release(id, partitioned.parts());
+                throw failure(partitioned, Map.of(home, e));
+            }
+            commit = outcomeEntry.batch(false);
+        }
+        endLater(new Operation.EndPart(id, commit.sequence() + commit.entries() - 1), partitioned.parts());
+        return new ShardCommit(home, commit, id);
+    }
+
+    /** Opens all parts, or none. Nothing was sent to the home yet, so a failure needs no entry there. */
+    private List<CommitRecord.Part> prepare(PartitionedBatch partitioned, Operation.Prepare step) throws IOException {
+        List<Integer> shards = partitioned.parts();
+        List<CompletableFuture<CommitRecord.Part>> answers = router.start(
+                shards,
+                shard -> router.step(shard, participant -> participant.prepare(partitioned.readWriteSet(shard), step)));
+        Map<Integer, CommitRecord.Part> parts = new LinkedHashMap<>();
+        Map<Integer, Exception> failures = new LinkedHashMap<>();
+        for (int i = 0; i < shards.size(); i++) {
+            try {
+                parts.put(shards.get(i), Task.await(answers.get(i)));
+            } catch (IOException | RuntimeException e) {
+                failures.put(shards.get(i), e);
+            }
+        }
+        if (!failures.isEmpty()) {
+            release(step.transaction(), List.copyOf(parts.keySet()));
+            throw failure(partitioned, failures);
+        }
+        return List.copyOf(parts.values());
+    }
+
+    /** Throws the refusal of an attempt that will never be committed, or returns its other failure. */
+    private static IOException failure(PartitionedBatch partitioned, Map<Integer, Exception> failures) {
+        Map<Integer, RefusedException> refusals = new LinkedHashMap<>();
+        failures.forEach((shard, failure) -> {
+            if (failure instanceof RefusedException refused) {
+                refusals.put(shard, refused);
+            } else if (failure instanceof RuntimeException unexpected) {
+                throw unexpected;
+            }
+        });
+        if (!refusals.isEmpty()) {
+            throw partitioned.refusal(refusals);
+        }
+        Map.Entry<Integer, Exception> first = failures.entrySet().iterator().next();
+        if (first.getValue() instanceof DiskFullException || first.getValue() instanceof CorruptionException) {
+            return (IOException) first.getValue();
+        }
+        return new ReadOnlyException(
+                "nothing was written, because shard " + first.getKey() + " has failed: "
+                        + first.getValue().getMessage(),
+                first.getValue());
+    }
+
+    private OutcomeEntry abort(int home, String id) throws OutcomeUnknownException {
+        try {
+            return router.step(home, shard -> shard.abort(id, "its commit failed"))
+                    .orElseThrow();
+        } catch (IOException | RuntimeException e) {
+            throw new OutcomeUnknownException(
+                    "shard " + home + " does not say whether it has committed transaction " + id + ": "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Ends the parts of a transaction that will never be committed. Waits, so that the next attempt does not meet them. */
+    private void release(String id, List<Integer> shards) throws IOException {
+        endNow(new Operation.EndPart(id, Operation.EndPart.ABORTED), shards);
+    }
+
+    /** Ends parts as far as their shards answer. */
+    void endNow(Operation.EndPart step, List<Integer> shards) throws IOException {
+        router.each(shards, shard -> tryToEnd(shard, step, true));
+    }
+
+    void endLater(Operation.EndPart step, List<Integer> shards) {
+        boolean commits = step.decision() != Operation.EndPart.ABORTED;
+        for (int shard : shards) {
+            CompletableFuture<?> unused = BlockingCalls.start(router.workers(), () -> tryToEnd(shard, step, !commits));
+        }
+    }
+
+    private boolean tryToEnd(int shard, Operation.EndPart step, boolean urgent) {
+        try {
+            return end(shard, step, urgent);
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("shard {} will end its part of {} by itself", shard, step.transaction(), e);
+            return false;
+        }
+    }
+
+    private boolean end(int shard, Operation.EndPart step, boolean urgent) throws IOException {
+        return router.step(shard, participant -> {
+            participant.end(step, urgent);
+            return true;
+        });
+    }
+
+    /** Returns once all parts of a committed transaction have written their entries. */
+    void complete(String id, OutcomeEntry decided) throws IOException {
+        ShardLayout layout = router.layout();
+        List<Integer> shards = Objects.requireNonNull(decided.decision()).parts().stream()
+                .map(part -> layout.shardOf(part.ledger()))
+                .toList();
+        router.each(shards, shard -> end(shard, new Operation.EndPart(id, decided.forParts()), true));
+    }
+
+    /** The answer to a refused batch: that of an earlier transaction if the batch repeats it, and otherwise the refusal. */
+    private ShardCommit repeated(PartitionedBatch batch, RefusedException refusal) throws IOException {
+        int home = batch.home();
+        ShardReadWriteSet readWriteSet = batch.readWriteSet(home);
+        byte[] requestId = readWriteSet.requestId();
+        boolean used =
+                requestId != null && router.step(home, shard -> shard.knowsRequest(readWriteSet.author(), requestId));
+        String id = used || refusal.reason() == Reason.PARTLY_STORED
+                ? router.step(home, shard -> shard.earlier(readWriteSet)).orElse(null)
+                : null;
+        OutcomeEntry outcomeEntry = id == null
+                ? null
+                : router.step(home, shard -> shard.outcome(id)).orElse(null);
+        if (id != null
+                && outcomeEntry != null
+                && hasSameSizes(batch, outcomeEntry.decision())
+                && (used || isWriteOnce(batch))) {
+            complete(id, outcomeEntry);
+            if (!router.each(
+                            batch.shards(),
+                            shard -> router.step(
+                                    shard,
+                                    each -> each.wrote(
+                                            id, batch.readWriteSet(shard).operations())))
+                    .contains(false)) {
+                return new ShardCommit(home, outcomeEntry.batch(true), id);
+            }
+        }
+        throw used
+                ? new RefusedException(
+                        Reason.REQUEST_CONFLICT,
+                        List.of(),
+                        "this request id was used before for another batch; use another request id")
+                : refusal;
+    }
+
+    private boolean hasSameSizes(PartitionedBatch batch, @Nullable CommitRecord earlier) throws IOException {
+        ShardLayout layout = router.layout();
+        return earlier != null
+                && earlier.entries()
+                        == batch.readWriteSet(batch.home()).operations().size()
+                && earlier.parts().stream()
+                        .map(part -> layout.shardOf(part.ledger()))
+                        .toList()
+                        .equals(batch.parts())
+                && earlier.parts().stream()
+                        .allMatch(part -> part.entries()
+                                == batch.readWriteSet(layout.shardOf(part.ledger()))
+                                        .operations()
+                                        .size());
+    }
+
+    /** Without a request id, the same put into a versioned table is a new write. */
+    private boolean isWriteOnce(PartitionedBatch batch) throws IOException {
+        Set<TableName> versioned = router.read(0, source -> source.tables(false, null)).stream()
+                .map(CrossShardReads.Table::info)
+                .filter(table -> table.policy() == TablePolicy.VERSIONED)
+                .map(TableInfo::name)
+                .collect(Collectors.toSet());
+        return batch.shards().stream()
+                .flatMap(shard -> batch.readWriteSet(shard).operations().stream())
+                .allMatch(operation -> operation instanceof Operation.Put put && !versioned.contains(put.table()));
+    }
+
+    /** The decision to commit a transaction, or null if there is none so far. The id does not name the home, so all shards are asked. */
+    @Nullable
+    OutcomeEntry decision(String id) throws IOException {
+        return committed(router.each(router.all(), shard -> router.step(shard, each -> each.outcome(id))));
+    }
+
+    /** Aborts a transaction in every shard that may be its home, unless it was committed. Returns how it has ended. */
+    OutcomeEntry settle(String id, String reason) throws IOException {
+        OutcomeEntry decided = decision(id);
+        if (decided != null) {
+            return decided;
+        }
+        List<Optional<OutcomeEntry>> endings =
+                router.each(router.all(), shard -> router.step(shard, each -> each.abort(id, reason)));
+        decided = committed(endings);
+        return decided != null
+                ? decided
+                : endings.stream().flatMap(Optional::stream).findFirst().orElseThrow();
+    }
+
+    private static @Nullable OutcomeEntry committed(List<Optional<OutcomeEntry>> endings) {
+        return endings.stream()
+                .flatMap(Optional::stream)
+                .filter(outcomeEntry -> outcomeEntry.decision() != null)
+                .findAny()
+                .orElse(null);
+    }
+}

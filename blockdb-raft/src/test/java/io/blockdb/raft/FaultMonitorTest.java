@@ -1,0 +1,166 @@
+package io.blockdb.raft;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.db.BlockDb;
+import io.blockdb.testing.Directories;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** One member has a fault; the others go on. */
+@Timeout(180)
+class FaultMonitorTest {
+    @TempDir
+    private Path root;
+
+    private static void put(BlockDb db, String key) throws IOException {
+        db.put(Members.bytes(key), Members.bytes("v"));
+    }
+
+    @Test
+    void aTornLastEntryOfTheRaftLogIsCutOff() throws IOException {
+        try (Members members = Members.formed(root)) {
+            for (int i = 0; i < 10; i++) {
+                put(members.database("a"), "before-" + i);
+            }
+            String torn = members.follower();
+            members.stop(torn);
+            tearLastEntry(members.directory(torn));
+            members.start(torn);
+            put(members.database(torn), "after");
+            members.assertIdentical();
+            assertArrayEquals(Members.bytes("v"), members.database(torn).get(Members.bytes("before-9")));
+        }
+    }
+
+    /** Adds the beginning of an entry, as if the machine had stopped while it was written. */
+    private static void tearLastEntry(Path directory) throws IOException {
+        Path segment;
+        try (Stream<Path> files = Files.walk(directory.resolve("raft"))) {
+            segment = files.filter(file -> file.getFileName().toString().startsWith("log_inprogress_"))
+                    .findFirst()
+                    .orElseThrow();
+        }
+        byte[] bytes = Files.readAllBytes(segment);
+        int end = bytes.length;
+        while (end > 0 && bytes[end - 1] == 0) {
+            end--;
+        }
+        byte[] torn = {100, 8, 1, 16, 99, 34, 40, 7, 7, 7};
+        byte[] longer = Arrays.copyOf(bytes, Math.max(bytes.length, end + 2 * torn.length));
+        System.arraycopy(torn, 0, longer, end, torn.length);
+        Files.write(segment, longer);
+    }
+
+    /** Starts three members. The third has the disk, and follows. */
+    private static void start(Members members, HookedDisk disk) throws IOException {
+        members.start("a");
+        members.start("b");
+        members.start(members.config("c", members.peersOf("c"), false, disk.options()));
+        // Two members lose their majority with the first fault, so all three have to be there before.
+        members.awaitSettled();
+        members.makeLeader("a");
+        put(members.database("c"), "before");
+    }
+
+    @Test
+    void aMemberWithAFullDiskGoesOnWhenThereIsRoom() throws IOException {
+        HookedDisk disk = new HookedDisk();
+        try (Members members = new Members(root, "a", "b", "c")) {
+            start(members, disk);
+            RaftMember small = members.member("c");
+            BlockDb database = members.database("c");
+            disk.free = 0;
+            put(members.database("a"), "while it is full");
+            put(members.database("b"), "too");
+            Members.await("c has no room", () -> small.delay() != null);
+            assertArrayEquals(Members.bytes("v"), database.get(Members.bytes("before")));
+            assertNull(database.get(Members.bytes("too")));
+            disk.free = HookedDisk.REAL;
+            Members.await("c goes on", () -> small.delay() == null);
+            put(members.database("c"), "after");
+            members.assertIdentical();
+        }
+    }
+
+    /** While there is room for its Raft log, a member that cannot apply entries still counts for the majority. */
+    @Test
+    void aMemberWhoseLedgerHasNoRoomKeepsItsVote() throws IOException {
+        long reserve = 64 << 20;
+        HookedDisk disk = new HookedDisk();
+        try (Members members = new Members(root, "a", "b", "c")) {
+            disk.reserve = reserve;
+            start(members, disk);
+            RaftMember small = members.member("c");
+            disk.free = reserve - 1;
+            String leader = members.leader();
+            Random random = new Random(1);
+            byte[] large = new byte[1 << 20];
+            // The free space is looked at once for many writes.
+            Members.await("c has no room", () -> {
+                random.nextBytes(large);
+                members.database(leader).put(Members.bytes("large " + random.nextLong()), large);
+                return small.delay() != null;
+            });
+            members.stop(leader.equals("a") ? "b" : "a");
+            put(members.database(leader), "with the vote of c");
+            assertNull(small.failure());
+            disk.free = HookedDisk.REAL;
+            Members.await("c goes on", () -> small.delay() == null);
+            put(members.database("c"), "after");
+            members.assertIdentical();
+        }
+    }
+
+    /** A disk or a virtual machine can lose what it had confirmed. The leader sends it again. */
+    @Test
+    @Tag("full")
+    void aMemberWhoseLedgerAndLogLostTheirEndCatchesUp() throws IOException {
+        try (Members members = Members.formed(root)) {
+            put(members.database("a"), "before");
+            String follower = members.follower();
+            members.stop(follower);
+            Path copy = root.resolve("copy");
+            Directories.copy(members.directory(follower), copy);
+            members.start(follower);
+            for (int i = 0; i < 10; i++) {
+                put(members.database(follower), "lost " + i);
+            }
+            members.stop(follower);
+            members.wipe(follower);
+            Directories.copy(copy, members.directory(follower));
+            // Fails if the member does not get the entries before writes give up.
+            members.start(follower).awaitCurrent().join();
+            assertArrayEquals(Members.bytes("v"), members.database(follower).get(Members.bytes("lost 9")));
+            put(members.database(follower), "after");
+            members.assertIdentical();
+        }
+    }
+
+    @Test
+    void aPortThatIsTakenIsNamed() throws IOException {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                Members members = new Members(root, "a")) {
+            members.ports.put("a", taken.getLocalPort());
+            IOException refused = assertThrows(IOException.class, () -> members.start("a"));
+            assertTrue(refused.getMessage().contains("127.0.0.1:" + taken.getLocalPort()), refused.getMessage());
+            assertTrue(refused.getMessage().contains("--raft-port"), refused.getMessage());
+            assertEquals(List.of(), List.copyOf(members.running.keySet()));
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.blockdb.raft;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A member whose part of a group Ratis is still starting. */
+@Timeout(120)
+final class ReplicationGroupTest {
+    /** Holds up the start of its part of a group. */
+    private static final class SlowStart extends BaseStateMachine {
+        final CompletableFuture<Boolean> begun = new CompletableFuture<>();
+        final CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+
+        @Override
+        public void initialize(RaftServer server, RaftGroupId id, RaftStorage storage) throws IOException {
+            super.initialize(server, id, storage);
+            begun.complete(true);
+            mayEnd.join();
+        }
+    }
+
+    private final SlowStart start = new SlowStart();
+    private final ReplicationGroup group = new ReplicationGroup(0);
+    private final RaftGroupId id = RaftGroupId.randomId();
+    private final FutureTask<Boolean> entering = task(() -> group.enter(RaftGroup.valueOf(id)));
+
+    private RaftServer server;
+
+    @BeforeEach
+    void beginToEnter(@TempDir Path root) throws IOException {
+        server = RaftServer.newBuilder()
+                .setServerId(RaftPeerId.valueOf("a~1"))
+                .setProperties(RaftSettings.of(new Members(root, "a").config("a", List.of(), false), root))
+                .setStateMachine(start)
+                .build();
+        server.start();
+        group.use(server);
+        new Thread(entering).start();
+        start.begun.join();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        start.mayEnd.complete(true);
+        entering.get();
+        server.close();
+    }
+
+    @Test
+    void aMemberLeavesAGroupThatItIsStillEntering() throws Exception {
+        FutureTask<Boolean> leaving = task(group::leave);
+        Thread leaver = new Thread(leaving);
+        leaver.start();
+        Members.await("leaving waits or ends", () -> leaving.isDone() || leaver.getState() == Thread.State.BLOCKED);
+        start.mayEnd.complete(true);
+
+        leaving.get();
+        assertNull(group.id());
+        assertFalse(group.isInactive());
+    }
+
+    @Test
+    void nobodyGetsAPartOfAGroupBeforeItHasItsLog() throws Exception {
+        assertEquals(id, group.id());
+        assertNull(group.division());
+
+        start.mayEnd.complete(true);
+        entering.get();
+        assertNotNull(group.division());
+    }
+
+    private static FutureTask<Boolean> task(ReplicationGroup.Work work) {
+        return new FutureTask<>(() -> {
+            work.run();
+            return true;
+        });
+    }
+}

@@ -1,0 +1,66 @@
+package io.blockdb.server;
+
+import io.blockdb.server.config.ConfigException;
+import io.blockdb.server.config.ConfigReader;
+import io.blockdb.server.config.FileErrorText;
+import io.blockdb.server.config.LoadedConfig;
+import io.blockdb.server.security.tls.Certificates;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles SIGHUP: reads the settings again and applies those that can change while the server is running, which are the
+ * log levels and the certificates. If any setting is wrong, or a file cannot be used, nothing changes.
+ *
+ * <p>Threading: one reload at a time.
+ */
+final class ConfigReloader {
+    private static final Logger LOG = LoggerFactory.getLogger(ConfigReloader.class);
+
+    private final ConfigReader reader;
+    private final LoadedConfig started;
+    private final ServerLogging logs;
+    private final Server server;
+
+    ConfigReloader(ConfigReader reader, LoadedConfig started, ServerLogging logs, Server server) {
+        this.reader = reader;
+        this.started = started;
+        this.logs = logs;
+        this.server = server;
+    }
+
+    /** Reloads the settings. Errors are logged. */
+    synchronized void run() {
+        try {
+            LoadedConfig loaded = reader.read();
+            boolean tls = started.config().tls().enabled();
+            Certificates certificates = Certificates.read(
+                    tls ? loaded.config().tls() : started.config().tls(),
+                    InstantSource.system().instant());
+            if (tls && certificates == null) {
+                LOG.warn("tls.certificate is no longer set; TLS stays on until the server is restarted");
+            }
+            logs.levels(loaded.config().logging().level());
+            server.reload(certificates);
+            if (certificates != null) {
+                certificates.warnings().forEach(LOG::warn);
+                LOG.info("New certificate in use: {}", certificates.description());
+            }
+            List<String> waiting = started.differences(loaded).stream()
+                    .filter(setting -> !setting.equals("logging.level") && !(tls && setting.startsWith("tls.")))
+                    .toList();
+            if (!waiting.isEmpty()) {
+                LOG.warn("Changed, but not in force before a restart: {}", String.join(", ", waiting));
+            }
+            LOG.info(
+                    "Settings reloaded; log level {}", loaded.config().logging().level());
+        } catch (ConfigException e) {
+            e.mistakes().forEach(mistake -> LOG.error("Settings not reloaded, nothing has changed: {}", mistake));
+        } catch (IOException | RuntimeException e) {
+            LOG.error("Settings not reloaded, nothing has changed: {}", FileErrorText.text(e));
+        }
+    }
+}

@@ -1,0 +1,181 @@
+package io.blockdb.server;
+
+import io.blockdb.base.Spelling;
+import io.blockdb.io.UserPath;
+import io.blockdb.server.config.SettingFlag;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.TypeConversionException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/**
+ * The command-line arguments. The options for settings are generated from the list of settings, so that each setting is
+ * defined in one place.
+ *
+ * @param task what the command should do
+ * @param settings values as text, by the full name of the setting
+ * @param file the settings file that is named; null: none
+ */
+record ServerArguments(
+        Task task, Map<String, String> settings, @Nullable Path file) {
+    /** The tasks of the command. */
+    enum Task {
+        SERVE,
+        HELP,
+        VERSION,
+        PRINT_DEFAULT_CONFIG,
+        PRINT_CONFIG,
+        CHECK_CONFIG
+    }
+
+    /** The arguments are not valid. The message says which, and suggests what was probably meant. */
+    static final class UsageException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        UsageException(String message) {
+            super(message);
+        }
+    }
+
+    private static final Map<String, Task> TASKS = new LinkedHashMap<>();
+
+    static {
+        TASKS.put("--print-default-config", Task.PRINT_DEFAULT_CONFIG);
+        TASKS.put("--print-config", Task.PRINT_CONFIG);
+        TASKS.put("--check-config", Task.CHECK_CONFIG);
+        TASKS.put("--version", Task.VERSION);
+        TASKS.put("--help", Task.HELP);
+    }
+
+    /**
+     * Parses the arguments.
+     *
+     * @throws UsageException if they are not valid
+     */
+    static ServerArguments parse(String... words) throws UsageException {
+        CommandLine line = new CommandLine(spec());
+        ParseResult parsed;
+        try {
+            parsed = line.parseArgs(words);
+        } catch (UnmatchedArgumentException e) {
+            throw new UsageException(unmatched(line, e.getUnmatched().get(0)));
+        } catch (ParameterException e) {
+            String message = String.valueOf(e.getMessage());
+            throw new UsageException(
+                    Character.toLowerCase(message.charAt(0)) + message.substring(1) + "; see 'blockdb-server --help'");
+        }
+        Task task = Task.SERVE;
+        for (Map.Entry<String, Task> candidate : TASKS.entrySet()) {
+            task = parsed.hasMatchedOption(candidate.getKey()) ? candidate.getValue() : task;
+        }
+        Map<String, String> settings = new LinkedHashMap<>();
+        for (SettingFlag flag : SettingFlag.all()) {
+            if (parsed.hasMatchedOption(flag.names().get(0))) {
+                settings.put(
+                        flag.setting(),
+                        flag.label().isEmpty()
+                                ? flag.value()
+                                : parsed.matchedOptionValue(flag.names().get(0), ""));
+            }
+        }
+        return new ServerArguments(task, settings, parsed.matchedOptionValue("--config", null));
+    }
+
+    private static String unmatched(CommandLine line, String word) {
+        if (!word.startsWith("-")) {
+            return "unexpected argument '" + word + "'; see 'blockdb-server --help'";
+        }
+        List<String> known = new ArrayList<>();
+        line.getCommandSpec().options().forEach(option -> known.addAll(List.of(option.names())));
+        String nearest = Spelling.nearest(word.replaceFirst("=.*", ""), known);
+        return "unknown option '" + word + "'" + (nearest == null ? "" : " (did you mean '" + nearest + "'?)")
+                + "; see 'blockdb-server --help'";
+    }
+
+    /** The help text. */
+    static String help() {
+        return new CommandLine(spec()).getUsageMessage(Ansi.OFF);
+    }
+
+    /** The command's definition for picocli. */
+    static CommandSpec spec() {
+        CommandSpec spec = CommandSpec.create().name("blockdb-server");
+        spec.usageMessage()
+                .synopsisHeading("Usage: ")
+                .customSynopsis("blockdb-server [OPTION...]")
+                .header("Serves a BlockDB database over HTTP.%n")
+                .optionListHeading("%nOptions:%n")
+                .sortOptions(false)
+                .width(80)
+                .exitCodeListHeading("%nExit codes:%n")
+                .exitCodeList(ServerExitCode.descriptions())
+                .footer(
+                        "",
+                        "A command-line flag overrides the environment, the environment overrides",
+                        "the file, and the file overrides the default. --print-default-config",
+                        "lists all settings.",
+                        "",
+                        "SIGTERM stops the server normally, a second one ends it immediately.",
+                        "SIGHUP reloads the log level and the certificates, unless it was already",
+                        "ignored when the server was started, as with nohup.",
+                        "Changes of tokens and grants take effect with the next request.",
+                        "",
+                        "Examples:",
+                        "  blockdb-server --data-dir /var/lib/blockdb",
+                        "  blockdb-server --config /etc/blockdb/blockdb.toml --check-config",
+                        "  BLOCKDB_LIMITS_BODY_SIZE=1MB blockdb-server --port 0");
+        for (SettingFlag flag : SettingFlag.all()) {
+            OptionSpec.Builder option = OptionSpec.builder(flag.names().toArray(new String[0]))
+                    .preprocessor(new AttachedValuePreprocessor())
+                    .description(flag.purpose().replace("%", "%%"));
+            spec.addOption(
+                    flag.label().isEmpty()
+                            ? option.arity("0").type(boolean.class).build()
+                            : option.arity("1")
+                                    .type(String.class)
+                                    .paramLabel(flag.label())
+                                    .build());
+        }
+        spec.addOption(OptionSpec.builder("--config")
+                .arity("1")
+                .type(Path.class)
+                .converters(ServerArguments::path)
+                .paramLabel("FILE")
+                .description("The settings file. Default: $BLOCKDB_CONFIG, else ./blockdb.toml if it exists.")
+                .build());
+        task(spec, "Prints a settings file with all defaults and explanations.", "--print-default-config");
+        task(spec, "Prints the settings in force and their origin.", "--print-config");
+        task(spec, "Reports mistakes in the settings without starting the server.", "--check-config");
+        task(spec, "Prints the version.", "-V", "--version");
+        task(spec, "Prints this help.", "-h", "--help");
+        return spec;
+    }
+
+    private static Path path(String text) {
+        try {
+            return UserPath.of(text);
+        } catch (InvalidPathException e) {
+            throw new TypeConversionException("'" + text + "': " + e.getReason());
+        }
+    }
+
+    private static void task(CommandSpec spec, String description, String... names) {
+        spec.addOption(OptionSpec.builder(names)
+                .preprocessor(new AttachedValuePreprocessor())
+                .arity("0")
+                .type(boolean.class)
+                .description(description)
+                .build());
+    }
+}

@@ -1,0 +1,226 @@
+package io.blockdb.server;
+
+import io.blockdb.access.Principal;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.server.config.ConfigException;
+import io.blockdb.server.config.ConfigReader;
+import io.blockdb.server.config.FileDescriptorBudget;
+import io.blockdb.server.config.FileErrorText;
+import io.blockdb.server.config.LoadedConfig;
+import io.blockdb.server.config.NetworkExposure;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.node.ClusterStatus;
+import io.blockdb.server.node.NodeStatus;
+import io.blockdb.server.node.UnavailableException;
+import io.blockdb.server.security.tls.Certificates;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.BindException;
+import java.net.UnknownHostException;
+import java.nio.channels.UnresolvedAddressException;
+import java.time.Instant;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The command {@code blockdb-server}. It reads arguments and settings, starts the server, reports its state, and stops
+ * it on request. Each line on standard output states one fact. Warnings and errors go to standard error.
+ */
+final class ServerCommand {
+    private static final int SIGNALLED = 128;
+    private static final int SIGINT = 2;
+    private static final int SIGTERM = 15;
+
+    private final PrintStream out;
+    private final PrintStream err;
+    private final Map<String, String> environment;
+    private final CompletableFuture<Void> stop = new CompletableFuture<>();
+    private final SighupHandler sighupHandler = new SighupHandler();
+
+    ServerCommand(PrintStream out, PrintStream err, Map<String, String> environment) {
+        this.out = out;
+        this.err = err;
+        this.environment = environment;
+    }
+
+    /** Runs the command. Returns the exit code. */
+    int run(String... words) {
+        try {
+            ServerArguments arguments = ServerArguments.parse(words);
+            switch (arguments.task()) {
+                case HELP -> out.print(ServerArguments.help());
+                case VERSION -> {
+                    out.println("blockdb-server " + Version.number() + " (revision " + Version.revision() + ")");
+                    out.println("JVM " + Version.jvm());
+                }
+                case PRINT_DEFAULT_CONFIG -> out.print(ConfigReader.defaults());
+                default -> {
+                    if (arguments.task() == ServerArguments.Task.SERVE) {
+                        listenToSignals();
+                    }
+                    ConfigReader reader = new ConfigReader(arguments.settings(), environment, arguments.file());
+                    LoadedConfig loaded = reader.read();
+                    loaded.notes().forEach(note -> err.println("Note: " + note));
+                    return withSettings(arguments.task(), reader, loaded);
+                }
+            }
+            return ServerExitCode.DONE;
+        } catch (ServerArguments.UsageException e) {
+            return fail(ServerExitCode.USAGE, e.getMessage());
+        } catch (ConfigException e) {
+            e.mistakes().forEach(mistake -> err.println("Error: " + mistake));
+            return ServerExitCode.USAGE;
+        } catch (IOException | RuntimeException e) {
+            return failed(e, null);
+        }
+    }
+
+    private int withSettings(ServerArguments.Task task, ConfigReader reader, LoadedConfig loaded) throws IOException {
+        if (task == ServerArguments.Task.PRINT_CONFIG) {
+            out.print(loaded.effective());
+            return ServerExitCode.DONE;
+        }
+        ServerConfig config = loaded.config();
+        NetworkExposure exposure;
+        try {
+            exposure = NetworkExposure.of(new JoinFiles(config.database().dataDir()).applyTo(config));
+        } catch (UnknownHostException e) {
+            return fail(ServerExitCode.USAGE, "server.host: '" + config.server().host() + "' has no address");
+        }
+        if (config.server().requireSecurity() && exposure.open()) {
+            return fail(ServerExitCode.USAGE, exposure.refusal(config));
+        }
+        exposure.warnings().values().forEach(warning -> err.println("Warning: " + warning));
+        Certificates certificates = Certificates.read(config.tls(), Instant.now());
+        if (certificates != null) {
+            certificates.warnings().forEach(warning -> err.println("Warning: " + warning));
+        }
+        if (task == ServerArguments.Task.CHECK_CONFIG) {
+            out.println("The settings are valid" + (loaded.file() == null ? "" : ": " + loaded.file()));
+            return ServerExitCode.DONE;
+        }
+        return serve(reader, loaded, certificates);
+    }
+
+    private int serve(ConfigReader reader, LoadedConfig loaded, @Nullable Certificates certificates)
+            throws IOException {
+        ServerConfig config = loaded.config();
+        String tooFewHandles = FileDescriptorBudget.of(config).warning(config);
+        if (tooFewHandles != null) {
+            err.println("Warning: " + tooFewHandles);
+        }
+        ServerLogging logs = ServerLogging.start(config.logging(), config.auth().auditFile());
+        try {
+            out.println("BlockDB " + Version.number() + " (revision " + Version.revision() + "), JVM " + Version.jvm());
+            out.println("Settings: " + (loaded.file() == null ? "no file" : loaded.file()));
+            out.println("Data directory: "
+                    + config.database().dataDir().toAbsolutePath().normalize());
+            try (Server server = Server.listen(config)) {
+                sighupHandler.setAction(new ConfigReloader(reader, loaded, logs, server)::run);
+                if (server.awaitOpen(stop, reason -> out.println("Not serving yet: " + reason))) {
+                    facts(config, server, certificates);
+                    server.runUntil(stop);
+                    out.println("Stopping: finishing requests in progress");
+                } else {
+                    out.println("Stopping: the database was not open yet; the next start continues opening it");
+                }
+            }
+            out.println("Stopped");
+            return ServerExitCode.DONE;
+        } catch (IOException | RuntimeException e) {
+            return failed(e, config.server());
+        } finally {
+            logs.stop();
+        }
+    }
+
+    private void facts(ServerConfig config, Server server, @Nullable Certificates certificates) throws IOException {
+        boolean administered = true;
+        try {
+            var notes = server.node().database().recoveryNotes();
+            out.println("Recovery: " + (notes.isEmpty() ? "nothing to recover" : String.join("; ", notes)));
+            administered = !config.auth().enabled()
+                    || server.node().principals().list().stream().anyMatch(Principal::isAdmin);
+        } catch (CorruptionException e) {
+            // A damaged ledger is served for reading, which the warning below explains. The entry of an admin may be in
+            // the unreadable part.
+            err.println("Warning: cannot determine whether there is an admin: " + e.getMessage());
+        } catch (UnavailableException e) {
+            // The database is already being reopened, so the server continues. The log and /health report the progress.
+            err.println("Warning: " + e.getMessage());
+        }
+        NodeStatus status = server.node().status();
+        if (!status.ready()) {
+            err.println("Warning: " + status.cause());
+        }
+        ClusterStatus cluster = server.node().cluster();
+        out.println(
+                server.isClustered()
+                        ? "Cluster: " + cluster.nodeId() + ", one of "
+                                + cluster.members().size() + " members; "
+                                + (cluster.leader().isEmpty() ? "no leader now" : cluster.leader() + " leads")
+                        : "Cluster: none, this node is alone (" + cluster.nodeId() + ")");
+        out.println("TLS: " + (certificates == null ? "off" : certificates.description()));
+        if (config.redis().enabled()) {
+            out.println("Redis protocol: port " + config.redis().port());
+        }
+        out.println("Authentication: " + (config.auth().enabled() ? "on" : "off"));
+        if (config.auth().enabled() && !administered) {
+            err.println("Warning: authentication is on, but there is no admin: "
+                    + (server.isClustered()
+                            ? "start one member without authentication, and create one with 'blockdb-cli --url URL"
+                            : "stop the server, and create one with 'blockdb-cli -d DIR")
+                    + " auth add-principal NAME --role admin' and 'auth set-password NAME'");
+        }
+        String host = config.server().host();
+        out.println(
+                "BlockDB server listening on " + (host.contains(":") ? "[" + host + "]" : host) + ":" + server.port());
+    }
+
+    /** Done first: a signal without a handler ends the process immediately. */
+    private void listenToSignals() {
+        Signals.on("HUP", sighupHandler);
+        stopOn("TERM", SIGTERM);
+        stopOn("INT", SIGINT);
+    }
+
+    /** The first signal stops the server normally, the second ends the process immediately. */
+    private void stopOn(String name, int number) {
+        AtomicBoolean second = new AtomicBoolean();
+        Signals.on(name, () -> {
+            if (second.getAndSet(true)) {
+                Runtime.getRuntime().halt(SIGNALLED + number);
+            }
+            stop.complete(null);
+        });
+    }
+
+    private int fail(int code, @Nullable String message) {
+        err.println("Error: " + message);
+        return code;
+    }
+
+    private int failed(Exception thrown, ServerConfig.@Nullable Server address) {
+        for (Throwable cause = thrown; cause != null && address != null; cause = cause.getCause()) {
+            if (cause instanceof BindException || cause instanceof UnresolvedAddressException) {
+                return fail(
+                        ServerExitCode.COULD_NOT,
+                        "cannot listen on " + address.host() + ":" + address.port() + ": " + cause.getMessage());
+            }
+        }
+        if (thrown instanceof CorruptionException) {
+            return fail(
+                    ServerExitCode.COULD_NOT,
+                    thrown.getMessage()
+                            + ". 'blockdb-cli verify' reports all damage, 'verify --repair' repairs what it can");
+        }
+        if (thrown instanceof IOException) {
+            return fail(ServerExitCode.COULD_NOT, FileErrorText.text(thrown));
+        }
+        LoggerFactory.getLogger(ServerCommand.class).error("internal error", thrown);
+        return fail(ServerExitCode.COULD_NOT, "internal error: " + thrown);
+    }
+}

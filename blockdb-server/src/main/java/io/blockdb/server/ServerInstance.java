@@ -1,0 +1,212 @@
+package io.blockdb.server;
+
+import io.blockdb.db.Clocks;
+import io.blockdb.db.Options;
+import io.blockdb.db.Timings;
+import io.blockdb.io.Environment;
+import io.blockdb.server.anchors.AnchorScheduler;
+import io.blockdb.server.anchors.WitnessSetup;
+import io.blockdb.server.config.FileDescriptorBudget;
+import io.blockdb.server.config.NetworkExposure;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.feed.Feed;
+import io.blockdb.server.feed.FeedLimits;
+import io.blockdb.server.grpc.GrpcServer;
+import io.blockdb.server.grpc.GrpcServices;
+import io.blockdb.server.http.HttpServer;
+import io.blockdb.server.http.routes.Api;
+import io.blockdb.server.http.routes.MonitoringSources;
+import io.blockdb.server.ledgers.BackupTask;
+import io.blockdb.server.ledgers.LedgerServices;
+import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.net.SharedPortResources;
+import io.blockdb.server.node.EmbeddedNode;
+import io.blockdb.server.node.MemberNode;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.security.CallerAuthenticator;
+import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.server.transactions.OpenTransactions;
+import io.blockdb.service.MemoryBudget;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node with its HTTP and gRPC interfaces, and everything else that belongs to one ledger. A server replaces all of it when it
+ * joins a cluster.
+ *
+ * <p>Threading: any thread.
+ */
+record ServerInstance(
+        ServerConfig config,
+        Node node,
+        CallerAuthenticator gate,
+        MemoryBudget memory,
+        Feed feed,
+        BackupTask backup,
+        AnchorScheduler anchors,
+        WitnessSetup witnesses,
+        OpenTransactions transactions,
+        GrpcServer grpc,
+        HttpServer http,
+        Metrics metrics,
+        Warnings warnings,
+        AtomicReference<@Nullable Certificates> shown)
+        implements AutoCloseable {
+    /** Listens for HTTP, and returns while the database is still being opened. */
+    static ServerInstance start(ServerConfig config, @Nullable Certificates certificates, Environment environment)
+            throws IOException {
+        WitnessSetup witnesses = new WitnessSetup(config.witnessing(), environment);
+        try {
+            return start(config, certificates, environment, witnesses);
+        } catch (IOException | RuntimeException | Error e) {
+            try (witnesses) {
+                throw e;
+            }
+        }
+    }
+
+    private static ServerInstance start(
+            ServerConfig config, @Nullable Certificates certificates, Environment environment, WitnessSetup witnesses)
+            throws IOException {
+        InstantSource clock = Clocks.calendar();
+        Warnings warnings = new Warnings();
+        NetworkExposure.of(config).warnings().forEach(warnings::raise);
+        warnOf(certificates, warnings);
+        FileDescriptorBudget handles = FileDescriptorBudget.of(config);
+        String tooFew = handles.warning(config);
+        if (tooFew != null) {
+            warnings.raise("file_handles", tooFew);
+        }
+        Timings timings = new Timings();
+        Node node =
+                startNode(config, handles.options(config).withTimings(timings).withEnvironment(environment));
+        MemoryBudget memory = MemoryBudget.ofHeap();
+        Metrics metrics = new Metrics(node, timings, warnings, Version.number());
+        Feed feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
+        feed.bindTo(metrics);
+        BackupTask backup = new BackupTask(node, config);
+        backup.bindTo(metrics, warnings);
+        metrics.gauge("blockdb_client_memory_bytes", "Memory that is held for clients.", memory::taken);
+        metrics.gauge("blockdb_client_memory_limit_bytes", "Memory that may be held for clients.", memory::max);
+        try {
+            AtomicReference<@Nullable Certificates> shown = new AtomicReference<>(certificates);
+            if (certificates != null) {
+                metrics.gauge(
+                        "blockdb_tls_certificate_expiry_timestamp_seconds",
+                        "Unix time at which the server's certificate expires.",
+                        () -> expiry(shown.get()));
+            }
+            AnchorScheduler anchors = new AnchorScheduler(config, node, environment, witnesses.anchors());
+            anchors.bindTo(metrics, warnings);
+            CallerAuthenticator authenticator = new CallerAuthenticator(config.auth(), node, Clocks.steady(), clock);
+            MonitoringSources monitoring =
+                    new MonitoringSources(metrics, warnings, anchors, Version.number(), System.nanoTime());
+            OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
+            LedgerServices ledgers = LedgerServices.of(
+                    node, anchors, clock, warnings, config.database().backupDir(), backup);
+            SharedPortResources traffic = SharedPortResources.of(config, metrics);
+            GrpcServer grpc = new GrpcServer(
+                    config,
+                    traffic,
+                    node,
+                    authenticator,
+                    memory,
+                    new GrpcServices(config, node, feed, transactions, ledgers.proofs(), traffic.limits()));
+            HttpServer http = new Api(
+                            config,
+                            node,
+                            authenticator,
+                            memory,
+                            feed,
+                            transactions,
+                            ledgers,
+                            witnesses,
+                            traffic,
+                            monitoring,
+                            clock)
+                    .server(certificates, List.of(), config.server().enableGrpc() ? grpc : null)
+                    .start();
+            anchors.start();
+            return new ServerInstance(
+                    config,
+                    node,
+                    authenticator,
+                    memory,
+                    feed,
+                    backup,
+                    anchors,
+                    witnesses,
+                    transactions,
+                    grpc,
+                    http,
+                    metrics,
+                    warnings,
+                    shown);
+        } catch (IOException | RuntimeException | Error e) {
+            try (node;
+                    metrics;
+                    feed;
+                    backup) {
+                throw e;
+            }
+        }
+    }
+
+    /** A member of a cluster, or a node that is alone: then Raft is not even loaded. */
+    private static Node startNode(ServerConfig config, Options options) throws IOException {
+        if (config.cluster().clustered()) {
+            return MemberNode.start(config, options);
+        }
+        if (Files.exists(config.database().dataDir().resolve("shards"))) {
+            throw new IOException(
+                    config.database().dataDir()
+                            + " belongs to a cluster with shards: set shards in [cluster] as it was when the cluster was created");
+        }
+        ServerConfig.Server address = config.server();
+        return EmbeddedNode.start(
+                config.database().dataDir(),
+                options,
+                config.cluster().nodeId(),
+                address.host() + ":" + address.port(),
+                config.database().diskWatermark());
+    }
+
+    private static double expiry(@Nullable Certificates shown) {
+        return shown == null ? Double.NaN : (double) shown.expiresAt().getEpochSecond();
+    }
+
+    private static void warnOf(@Nullable Certificates certificates, Warnings warnings) {
+        if (certificates == null || certificates.warnings().isEmpty()) {
+            warnings.clear("certificate");
+        } else {
+            warnings.raise("certificate", String.join("; ", certificates.warnings()));
+        }
+    }
+
+    /** Uses other certificates for new connections. */
+    void replaceCertificates(Certificates certificates) {
+        http.replaceCertificates(certificates);
+        shown.set(certificates);
+        warnOf(certificates, warnings);
+    }
+
+    /** Ends the streams of watchers, stops accepting requests, finishes those in progress, and closes the database. */
+    @Override
+    public void close() throws IOException {
+        try (metrics;
+                witnesses;
+                node;
+                backup) {
+            anchors.close();
+            feed.close();
+            grpc.stop();
+            http.close();
+            transactions.close();
+        }
+    }
+}

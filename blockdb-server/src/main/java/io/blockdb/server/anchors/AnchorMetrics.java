@@ -1,0 +1,34 @@
+package io.blockdb.server.anchors;
+
+import io.blockdb.server.metrics.Metrics;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+
+/** The metrics of the anchors. */
+record AnchorMetrics(AnchorScheduler anchors, boolean sharded) {
+    void bindTo(Metrics metrics) {
+        add(metrics, "age_seconds", "Age of the oldest block that the anchor lacks.", AnchorStatus::ageSeconds);
+        add(metrics, "blocks", "Blocks that the anchor's newest checkpoint covers.", AnchorStatus::blocks);
+        add(
+                metrics,
+                "failing",
+                "1 if the last attempt has failed.",
+                each -> each.problem().isEmpty() ? 0 : 1);
+        add(metrics, "inconsistent", "1 if the anchor knows another history.", each -> each.alarm() ? 1 : 0);
+    }
+
+    private void add(Metrics metrics, String name, String help, ToDoubleFunction<AnchorStatus> value) {
+        metrics.gauges("blockdb_anchor_" + name, help, () -> {
+            Map<Map<String, String>, Double> series = new HashMap<>();
+            for (AnchorStatus each : anchors.status()) {
+                series.put(
+                        sharded
+                                ? Map.of("anchor", each.name(), "shard", Integer.toString(each.shard()))
+                                : Map.of("anchor", each.name()),
+                        value.applyAsDouble(each));
+            }
+            return series;
+        });
+    }
+}

@@ -1,0 +1,162 @@
+package io.blockdb.server.anchors;
+
+import io.blockdb.anchors.AnchorFiles;
+import io.blockdb.anchors.AnchoredCheckpoint;
+import io.blockdb.bucket.Bucket;
+import io.blockdb.bucket.Buckets;
+import io.blockdb.io.Environment;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.metrics.Metrics;
+import io.blockdb.server.metrics.Warnings;
+import io.blockdb.server.node.Node;
+import io.blockdb.service.Task;
+import io.blockdb.tls.PemFile;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * The schedule of all anchors. One thread takes the checkpoints, and each anchor has a thread that sends them. So no
+ * write waits for an anchor, and no anchor for another one.
+ *
+ * <p>Threading: any thread.
+ */
+public final class AnchorScheduler implements AutoCloseable {
+    /** How many stamps one answer has. */
+    public static final int STAMPS_OF_PAGE = 20;
+
+    /** How often a thread looks for work. That costs no request. */
+    private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final List<AnchoredLedger> ledgers;
+    private final List<Thread> threads = new ArrayList<>();
+    private final long lookNanos;
+    private volatile boolean closed;
+
+    /**
+     * Prepares the anchors of the table {@code [anchors]}. Nothing is sent before {@link #start}.
+     *
+     * @param further anchors that have settings of their own
+     * @throws IOException if a setting names a file that cannot be used
+     */
+    public AnchorScheduler(ServerConfig config, Node node, Environment environment, List<Anchor> further)
+            throws IOException {
+        List<Anchor> anchors = new ArrayList<>(configured(config.anchors(), environment));
+        anchors.addAll(further);
+        Duration interval = config.anchors().interval();
+        this.lookNanos = Math.min(LOOK_NANOS, interval.toNanos());
+        this.ledgers = IntStream.range(0, config.cluster().shards())
+                .mapToObj(shard -> new AnchoredLedger(
+                        shard, node, environment, config.database().dataDir(), interval, anchors))
+                .toList();
+        node.answerAbout(AnchorUpdate.TOPIC, this::answerMember);
+        if (!anchors.isEmpty()) {
+            repeat(
+                    "blockdb-anchors",
+                    ledgers.stream().<Runnable>map(ledger -> ledger::poll).toList());
+        }
+        for (int i = 0; i < anchors.size(); i++) {
+            List<Runnable> attempts = new ArrayList<>();
+            for (AnchoredLedger ledger : ledgers) {
+                attempts.add(ledger.deliveries().get(i)::attempt);
+            }
+            repeat("blockdb-anchor-" + anchors.get(i).name(), attempts);
+        }
+    }
+
+    private static List<Anchor> configured(ServerConfig.Anchors settings, Environment environment) throws IOException {
+        List<Anchor> anchors = new ArrayList<>();
+        String url = settings.bucket();
+        if (url != null) {
+            Bucket bucket = Buckets.open(url, System.getenv());
+            anchors.add(new ObjectLockAnchor(bucket, url, settings.bucketLock(), environment.clock()));
+        }
+        if (settings.stampUrl() != null && settings.stampCa() != null) {
+            anchors.add(new TimeStampAnchor(
+                    settings.stampUrl(), PemFile.read(settings.stampCa()).certificates()));
+        }
+        if (settings.webhook() != null) {
+            anchors.add(new WebhookAnchor(settings.webhook(), settings.webhookToken()));
+        }
+        return anchors;
+    }
+
+    private CompletableFuture<byte[]> answerMember(byte[] bytes) {
+        return CompletableFuture.supplyAsync(() -> AnchorUpdate.UpdateRequest.decode(bytes))
+                .thenComposeAsync(question -> Task.now(() -> ledgers.get(question.shard())
+                        .updateAfter(question.after())
+                        .encode()));
+    }
+
+    private void repeat(String name, List<Runnable> steps) {
+        Thread thread = new Thread(
+                () -> {
+                    try {
+                        while (!closed) {
+                            steps.stream().takeWhile(step -> !closed).forEach(Runnable::run);
+                            TimeUnit.NANOSECONDS.sleep(lookNanos);
+                        }
+                    } catch (InterruptedException closing) {
+                        Thread.currentThread().interrupt();
+                    }
+                },
+                name);
+        thread.setDaemon(true);
+        threads.add(thread);
+    }
+
+    /** Begins to send, as soon as a ledger is open. */
+    public void start() {
+        threads.forEach(Thread::start);
+    }
+
+    /** Shows the state of the anchors as metrics and warnings. */
+    public void bindTo(Metrics metrics, Warnings warnings) {
+        new AnchorMetrics(this, ledgers.size() > 1).bindTo(metrics);
+        warnings.derive(
+                "anchor",
+                () -> describe(each -> !each.alarm() && !each.problem().isEmpty(), "is failing"));
+    }
+
+    /** Says which anchor knows another history; empty if none does. */
+    public String alarm() {
+        return describe(AnchorStatus::alarm, "knows another history");
+    }
+
+    private String describe(Predicate<AnchorStatus> which, String what) {
+        return status().stream()
+                .filter(which)
+                .findFirst()
+                .map(each -> "anchor " + each.name() + (ledgers.size() > 1 ? " of shard " + each.shard() : "") + " "
+                        + what + ": " + each.problem())
+                .orElse("");
+    }
+
+    /** Each anchor with each ledger that this server holds. */
+    public List<AnchorStatus> status() {
+        return ledgers.stream().flatMap(ledger -> ledger.status().stream()).toList();
+    }
+
+    /** As {@link AnchorFiles#newest}, from memory. Empty if the server has no anchors, or does not hold the ledger. */
+    public List<AnchoredCheckpoint> newest(int shard) {
+        return ledgers.get(shard).newest();
+    }
+
+    /** The stored evidence of a ledger that this server holds. */
+    public AnchorFiles files(int shard) throws IOException {
+        return ledgers.get(shard).files();
+    }
+
+    /** Ends the requests in progress. What they would have brought is sent again after the next start. */
+    @Override
+    public void close() {
+        closed = true;
+        ledgers.forEach(AnchoredLedger::close);
+        threads.forEach(Thread::interrupt);
+    }
+}

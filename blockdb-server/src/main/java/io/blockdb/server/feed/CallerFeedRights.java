@@ -1,0 +1,36 @@
+package io.blockdb.server.feed;
+
+import io.blockdb.base.TableName;
+import io.blockdb.server.security.AccessGuard;
+import io.blockdb.server.security.Caller;
+import io.blockdb.server.security.UnauthorizedException;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a caller may see of the feed. An entry is checked with the rights that this member knows when it sends the entry.
+ *
+ * @param only the one table that is watched, or null
+ */
+record CallerFeedRights(AccessGuard guard, @Nullable TableName only, boolean wantsValues) implements FeedRights {
+    @Override
+    public EntryVisibility of(TableName table) {
+        Caller now;
+        try {
+            now = guard.now();
+        } catch (UnauthorizedException e) {
+            return EntryVisibility.NOTHING;
+        } catch (IOException | IllegalStateException reopening) {
+            now = guard.caller();
+        }
+        if (now.mayRead(table)) {
+            return wantsValues ? EntryVisibility.WITH_VALUE : EntryVisibility.WITHOUT_VALUE;
+        }
+        return now.mayAudit() ? EntryVisibility.WITHOUT_VALUE : EntryVisibility.NOTHING;
+    }
+
+    @Override
+    public boolean renew() throws IOException {
+        return guard.isAdmitted() && (only == null || of(only) != EntryVisibility.NOTHING);
+    }
+}

@@ -1,0 +1,91 @@
+package io.blockdb.server.feed;
+
+import io.blockdb.base.LedgerId;
+import io.blockdb.db.LedgerFeed;
+import io.blockdb.raft.ShardService;
+import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.node.UnavailableException;
+import io.blockdb.service.Consistency;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Calls the replicas of a cluster, and answers for those of this member. */
+final class ClusterShardSources implements ShardSources {
+    /** After this time without an answer, another replica is asked. */
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    private static final long CURRENT_SECONDS = 4;
+
+    private final NodeShards shards;
+    private final NodeShards.ServiceLocator<ShardSource> offered;
+
+    ClusterShardSources(NodeShards shards) {
+        this.shards = shards;
+        this.offered = shards.offer(ShardSource.class, PATIENCE, shard -> new Replica(shards.node(shard)));
+    }
+
+    @Override
+    public int count() {
+        return shards.count();
+    }
+
+    @Override
+    public LedgerId ledger(int shard) throws IOException {
+        return shards.all().layout().ledger(shard);
+    }
+
+    @Override
+    public <R> R call(int shard, ShardService.Call<ShardSource, R> call) throws IOException {
+        try {
+            return offered.service().call(shard, call);
+        } catch (UnavailableException e) {
+            throw notServed(e);
+        }
+    }
+
+    private static NotServedException notServed(Throwable cause) {
+        return new NotServedException(String.valueOf(cause.getMessage()));
+    }
+
+    private record Replica(Node node) implements ShardSource {
+        @Override
+        public Start start(long sequence) throws IOException {
+            try {
+                node.awaitCurrent(Consistency.LINEARIZABLE, 0).get(CURRENT_SECONDS, TimeUnit.SECONDS);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new NotServedException("the server is stopping");
+            } catch (ExecutionException | TimeoutException | UnavailableException e) {
+                throw new NotServedException(node.nodeId() + " cannot catch up with a leader that has a majority");
+            }
+            return pages().start(sequence);
+        }
+
+        @Override
+        public long await(long sequence) throws IOException {
+            if (node.leaderId().isEmpty()) {
+                // The other replicas may go on without this one.
+                throw new NotServedException(node.nodeId() + " knows no leader");
+            }
+            return pages().await(sequence);
+        }
+
+        @Override
+        public Page read(Query query) throws IOException {
+            return pages().read(query);
+        }
+
+        private FeedPageReader pages() throws NotServedException {
+            try {
+                return new FeedPageReader(new LedgerFeed(node.database().engine()));
+            } catch (UnavailableException e) {
+                throw notServed(e);
+            }
+        }
+    }
+}

@@ -1,0 +1,141 @@
+package io.blockdb.server.feed;
+
+import io.blockdb.db.FeedReader;
+import io.blockdb.db.LedgerFeed;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.raft.calls.NotServedException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads pages from a ledger of this server. They have no erased or withheld values.
+ *
+ * <p>Threading: any thread.
+ */
+final class FeedPageReader implements ShardSource {
+    /** Bytes of blocks after which a page ends, however few entries it has. */
+    private static final long SCAN_BYTES = 1 << 20;
+    /** It is short, because a replica cannot move away during a call. */
+    private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final LedgerFeed feed;
+
+    FeedPageReader(LedgerFeed feed) {
+        this.feed = feed;
+    }
+
+    @Override
+    public Start start(long sequence) throws IOException {
+        FeedPosition end = FeedPosition.before(feed, feed.entries());
+        return new Start(sequence < end.next() ? FeedPosition.before(feed, sequence) : end, end);
+    }
+
+    @Override
+    public long await(long sequence) {
+        long deadline = System.nanoTime() + WAIT_NANOS;
+        Thread waiter = Thread.currentThread();
+        Runnable bell = () -> LockSupport.unpark(waiter);
+        feed.addBell(bell);
+        try {
+            while (feed.entries() <= sequence && deadline - System.nanoTime() > 0 && !waiter.isInterrupted()) {
+                LockSupport.parkNanos(this, deadline - System.nanoTime());
+            }
+            return feed.entries();
+        } finally {
+            feed.removeBell(bell);
+        }
+    }
+
+    @Override
+    public Page read(Query query) throws IOException {
+        long from = query.from().next();
+        long known = Math.max(from, query.known());
+        long entries = feed.entries();
+        if (entries < known) {
+            throw new NotServedException("its replica lags: expected " + known + " entries, found " + entries);
+        }
+        Filter filter = query.filter();
+        if (filter != null
+                && filter.table() != null
+                && filter.key() != null
+                && entries - from > CatchUpFeeder.ENTRIES_READ_THROUGH) {
+            long[] sequences = feed.sequences(filter.table(), filter.key(), from, entries, CatchUpFeeder.SEQUENCES_MAX);
+            if (sequences != null) {
+                return new PendingPage(query).some(sequences, entries);
+            }
+        }
+        return new PendingPage(query).through();
+    }
+
+    /** A page that is being filled. */
+    private final class PendingPage {
+        private final Query query;
+        private final @Nullable WatchFilter selection;
+        private final boolean values;
+        private final List<FeedEntry> entries = new ArrayList<>();
+        private FeedPosition end;
+        private long bytes;
+        private long scanned;
+
+        PendingPage(Query query) {
+            Filter filter = query.filter();
+            this.query = query;
+            this.selection = filter == null ? null : new WatchFilter(filter.table(), filter.key(), filter.prefix());
+            this.values = filter == null || filter.values();
+            this.end = query.from();
+        }
+
+        Page through() throws IOException {
+            try (FeedReader reader = feed.reader(end.next())) {
+                for (LedgerBlock block; (block = reader.next()) != null; ) {
+                    if (!add(block)) {
+                        return new Page(entries, end, block.header().timestamp());
+                    }
+                }
+            }
+            return new Page(entries, end, Page.NEVER);
+        }
+
+        /** Reads only the blocks of these entries, which are all that are selected before {@code limit}. */
+        Page some(long[] sequences, long limit) throws IOException {
+            for (long sequence : sequences) {
+                if (sequence >= end.next()) {
+                    LedgerBlock block = feed.block(sequence);
+                    if (!add(block)) {
+                        return new Page(entries, end, block.header().timestamp());
+                    }
+                }
+            }
+            return new Page(entries, FeedPosition.before(feed, limit), Page.NEVER);
+        }
+
+        /** Adds the selected entries of a block. Returns false if the page is full before its end. */
+        private boolean add(LedgerBlock block) throws IOException {
+            if (scanned >= SCAN_BYTES) {
+                return false;
+            }
+            boolean oversize = query.oversize() && scanned == 0;
+            scanned += block.frameLength();
+            long first = block.header().firstSequence();
+            for (int i = (int) Math.max(0, end.next() - first); i < block.entryCount(); i++) {
+                EntryLeaf leaf = block.leaf(i);
+                if (selection == null || selection.takes(leaf, block.array())) {
+                    FeedEntry entry = FeedEntry.read(feed, block, i, leaf, values);
+                    bytes += entry.bytes();
+                    if (bytes > query.bytes() && !(oversize && entries.isEmpty())) {
+                        return false;
+                    }
+                    entries.add(entry);
+                    end = entry.after();
+                }
+            }
+            end = new FeedPosition(first + block.entryCount(), EventId.shortHash(block.hash()));
+            return true;
+        }
+    }
+}

@@ -1,0 +1,152 @@
+package io.blockdb.server.feed;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.LedgerId;
+import io.blockdb.service.StoreException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Formats server-sent events. Each field must fit on one line. That holds because ids contain no line ends, and JSON
+ * escapes them.
+ *
+ * <p>A line with an id but no data is not an event for the client, but changes the position from which it continues
+ * after a disconnect. So a watcher that rarely gets an event need not start far back.
+ */
+public enum SseFormat implements EventFormat {
+    /** Keys and values are text, unless they are not valid UTF-8. */
+    TEXT,
+    /** Keys and values are always in base64. */
+    BASE64;
+
+    /** Time after which clients reconnect when they lose the connection. */
+    private static final int RETRY_MILLIS = 1000;
+
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private interface Fields {
+        void write(JsonGenerator json) throws IOException;
+    }
+
+    @Override
+    public byte[] opening(String id) {
+        return ascii(": BlockDB\nretry: " + RETRY_MILLIS + "\nid: " + id + "\n\n");
+    }
+
+    @Override
+    public byte[] heartbeat(@Nullable String id) {
+        return ascii(id == null ? ":\n\n" : ":\nid: " + id + "\n\n");
+    }
+
+    @Override
+    public byte[] beginning(String id, int dataLength) {
+        return ascii("event: entry\nid: " + id + "\ndata: ");
+    }
+
+    @Override
+    public byte[] data(FeedEntry entry, LedgerId ledger, boolean sharded, boolean withValue) {
+        byte[] value = entry.value();
+        Long erasure = entry.erasure();
+        boolean text = this == TEXT && isUtf8(entry.key()) && (!withValue || value == null || isUtf8(value));
+        return event("", json -> {
+            json.writeNumberField("sequence_number", entry.sequence());
+            json.writeNumberField("height", entry.height());
+            json.writeStringField("table", entry.table().toString());
+            writeBytes(json, "key", entry.key(), text);
+            json.writeStringField("encoding", text ? "text" : "base64");
+            json.writeStringField("kind", entry.put() ? "put" : "delete");
+            if (withValue) {
+                writeBytes(json, "value", value, text);
+            }
+            if (withValue && erasure != null) {
+                json.writeNumberField("erasure_sequence", erasure);
+            }
+            if (entry.expiresAt() > 0) {
+                json.writeNumberField("expires_at", entry.expiresAt());
+            }
+            json.writeNumberField("timestamp", entry.timestamp());
+            if (!entry.author().isEmpty()) {
+                json.writeStringField("author", entry.author());
+            }
+            if (sharded) {
+                json.writeStringField("ledger_id", ledger.toString());
+            }
+        });
+    }
+
+    /** A problem in the same form as in HTTP responses. */
+    @Override
+    public byte[] ending(StoreException cause) {
+        String message = String.valueOf(cause.getMessage());
+        return switch (cause.code()) {
+            case UNAUTHORIZED -> problem(401, "Unauthorized", message);
+            case CONFLICT -> problem(409, "Conflict", message);
+            case BUSY -> problem(429, "RateLimited", message);
+            case UNAVAILABLE -> problem(503, "NotReady", message);
+            default -> problem(500, "Internal", message);
+        };
+    }
+
+    private static byte[] problem(int status, String name, String message) {
+        return event("event: error\ndata: ", json -> {
+            json.writeStringField("type", "urn:blockdb:problem:" + name);
+            json.writeStringField("title", name);
+            json.writeNumberField("status", status);
+            json.writeStringField("detail", message);
+            json.writeBooleanField("success", false);
+            json.writeStringField("error", name);
+            json.writeStringField("message", message);
+        });
+    }
+
+    private static byte[] event(String beginning, Fields fields) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.writeBytes(ascii(beginning));
+        try (JsonGenerator json = JSON.createGenerator(out)) {
+            json.writeStartObject();
+            fields.write(json);
+            json.writeEndObject();
+            json.writeRaw("\n\n");
+        } catch (IOException e) {
+            throw new UncheckedIOException("writing to memory", e);
+        }
+        return out.toByteArray();
+    }
+
+    private static void writeBytes(JsonGenerator json, String name, byte @Nullable [] bytes, boolean text)
+            throws IOException {
+        if (bytes == null) {
+            json.writeNullField(name);
+        } else if (text) {
+            json.writeStringField(name, new String(bytes, StandardCharsets.UTF_8));
+        } else {
+            json.writeBinaryField(name, bytes);
+        }
+    }
+
+    private static boolean isUtf8(byte[] bytes) {
+        int or = 0;
+        for (byte b : bytes) {
+            or |= b;
+        }
+        if (or >= 0) {
+            return true;
+        }
+        try {
+            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
+            return true;
+        } catch (CharacterCodingException e) {
+            return false;
+        }
+    }
+
+    private static byte[] ascii(String text) {
+        return text.getBytes(StandardCharsets.US_ASCII);
+    }
+}

@@ -1,0 +1,54 @@
+package io.blockdb.server.grpc;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.WireFormat;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import java.io.IOException;
+
+/**
+ * Checks a request before it is parsed. Millions of empty operations fit into a few megabytes, but not their objects.
+ * And the parser would skip a field of a later release, such as a new condition.
+ */
+final class GrpcRequestValidator {
+    private final CodedInputStream in;
+    private final int messagesMax;
+    private int messages;
+
+    private GrpcRequestValidator(byte[] bytes, int messagesMax) {
+        this.in = CodedInputStream.newInstance(bytes);
+        this.messagesMax = messagesMax;
+    }
+
+    /** Returns how many messages the request contains. */
+    static int check(byte[] bytes, Descriptor type, int messagesMax) throws IOException {
+        GrpcRequestValidator shape = new GrpcRequestValidator(bytes, messagesMax);
+        shape.walk(type);
+        return shape.messages;
+    }
+
+    private void walk(Descriptor type) throws IOException {
+        for (int tag; (tag = in.readTag()) != 0; ) {
+            FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
+            if (field == null || field.getLiteType().getWireType() != WireFormat.getTagWireType(tag)) {
+                throw new IllegalArgumentException(
+                        "this server does not know field " + WireFormat.getTagFieldNumber(tag) + " of "
+                                + type.getFullName() + " in this form: use the blockdb.proto of its release");
+            }
+            if (field.getType() != FieldDescriptor.Type.MESSAGE) {
+                in.skipField(tag);
+                continue;
+            }
+            if (++messages > messagesMax) {
+                throw new StoreException(
+                        ErrorCode.TOO_LARGE,
+                        "the request has too many operations or conditions (limits.batch_operations)");
+            }
+            int outer = in.pushLimit(in.readRawVarint32());
+            walk(field.getMessageType());
+            in.popLimit(outer);
+        }
+    }
+}

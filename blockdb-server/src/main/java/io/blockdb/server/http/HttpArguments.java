@@ -1,0 +1,97 @@
+package io.blockdb.server.http;
+
+import io.blockdb.base.TableName;
+import io.blockdb.base.TimeText;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.JsonBody;
+import io.blockdb.server.http.json.JsonByteEncoding;
+import io.blockdb.server.http.json.NameValidator;
+import io.blockdb.server.net.InputSanitizer;
+import io.blockdb.server.security.AccessGuard;
+import io.javalin.http.Context;
+
+/** Reads and checks the parameters that are in a request's path and query. */
+public final class HttpArguments {
+
+    private static final String KEY_IN_PATH = "the key in the path";
+
+    /** The context attribute that holds the {@link AccessGuard}. */
+    static final String GUARD = "io.blockdb.guard";
+
+    private HttpArguments() {}
+
+    /** The way to the data for the caller of a request. */
+    public static AccessGuard guard(Context ctx) {
+        AccessGuard guard = ctx.attribute(GUARD);
+        if (guard == null) {
+            throw new IllegalStateException("nobody was admitted to " + ctx.path());
+        }
+        return guard;
+    }
+
+    /** As {@link JsonBody#of}, for the body that was read before the handler was called. */
+    public static JsonBody body(Context ctx, String... known) {
+        return JsonBody.of(RequestBodyReader.of(ctx), known);
+    }
+
+    /** The key at the end of the path, in the encoding that the query specifies. */
+    public static byte[] key(Context ctx, JsonByteEncoding encoding) {
+        byte[] bytes = PercentDecoder.decoded(KEY_IN_PATH, KeyPath.raw(ctx.path()));
+        String text = PercentDecoder.utf8(KEY_IN_PATH, bytes);
+        if (encoding == JsonByteEncoding.BASE64) {
+            bytes = encoding.decode(KEY_IN_PATH, text);
+        }
+        return NameValidator.checkedKey(bytes, "the key");
+    }
+
+    /** The encoding that the query specifies. */
+    public static JsonByteEncoding encoding(Context ctx) {
+        return JsonByteEncoding.named(ctx.queryParam("encoding"));
+    }
+
+    /** The table that the path or the query names, else {@code default}. */
+    public static TableName table(Context ctx) {
+        String inPath = ctx.pathParamMap().get("table");
+        return NameValidator.table(inPath != null ? inPath : ctx.queryParam("table"));
+    }
+
+    /** A number in the query, or a default. */
+    public static long number(Context ctx, String name, long min, long max, long byDefault) {
+        String text = ctx.queryParam(name);
+        if (text == null) {
+            return byDefault;
+        }
+        long number;
+        try {
+            number = Long.parseLong(text);
+        } catch (NumberFormatException e) {
+            throw HttpProblem.invalid(name + " must be a whole number, is '" + InputSanitizer.text(text) + "'");
+        }
+        if (number < min || number > max) {
+            throw HttpProblem.invalid(name + " must be " + min + " to " + max + ", is " + number);
+        }
+        return number;
+    }
+
+    /** The microseconds of a time in the query. */
+    public static long time(String name, String text) {
+        try {
+            return TimeText.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw HttpProblem.invalid(name + ": '" + InputSanitizer.text(text)
+                    + "' is not a time: write it like 2026-06-30T23:59:59Z, and a + as %2B");
+        }
+    }
+
+    /** A flag in the query: {@code true} or {@code false}. */
+    public static boolean flag(Context ctx, String name) {
+        String text = ctx.queryParam(name);
+        if (text == null || text.equals("false")) {
+            return false;
+        }
+        if (text.equals("true") || text.isEmpty()) {
+            return true;
+        }
+        throw HttpProblem.invalid(name + " must be true or false, is '" + InputSanitizer.text(text) + "'");
+    }
+}

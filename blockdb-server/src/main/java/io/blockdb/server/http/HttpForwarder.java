@@ -1,0 +1,168 @@
+package io.blockdb.server.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.blockdb.base.ByteWriter;
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.ledgers.LedgerRequestForwarder;
+import io.blockdb.server.ledgers.LedgerRequestForwarder.Reply;
+import io.blockdb.server.node.UnavailableException;
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.eclipse.jetty.server.Connector;
+import org.eclipse.jetty.server.HttpConfiguration;
+import org.eclipse.jetty.server.HttpConnectionFactory;
+import org.eclipse.jetty.server.LocalConnector;
+import org.eclipse.jetty.server.Server;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes a request for one ledger to a member that holds it. The request travels over the port for members, and enters that
+ * member's HTTP server through a connector in memory. So the same routes answer it, for the principal that this member has
+ * authenticated.
+ *
+ * <p>Threading: any thread.
+ */
+public final class HttpForwarder {
+    /** The headers that name the member that has answered a read, and the height that it had. */
+    public static final String NODE = "X-BlockDB-Node";
+
+    public static final String HEIGHT = "X-BlockDB-Height";
+
+    /** In the answer to a write, the member that leads its ledger, if that is another one. */
+    public static final String LEADER = "X-BlockDB-Leader";
+
+    /** Counts only in a request from the connector in memory. */
+    private static final String PRINCIPAL = "X-BlockDB-Principal";
+
+    private static final List<String> ASKED = List.of("Accept", "If-None-Match");
+    private static final List<String> ANSWERED = List.of(
+            "Content-Type",
+            "Cache-Control",
+            "ETag",
+            "Retry-After",
+            "Content-Disposition",
+            "Content-Security-Policy",
+            NODE,
+            HEIGHT);
+
+    private final LedgerRequestForwarder holders;
+    private final boolean needed;
+    private volatile @Nullable LocalConnector connector;
+
+    /** Also answers the requests that other members pass on. */
+    public HttpForwarder(LedgerRequestForwarder holders) {
+        this.holders = holders;
+        this.needed = holders.answerWith(this::exchange);
+    }
+
+    /** Whether the server needs the {@link #connector}. */
+    boolean isNeeded() {
+        return needed;
+    }
+
+    /** The connector for the server. Keys in its paths are wrapped already. */
+    Connector connector(Server server, HttpConfiguration http) {
+        HttpConfiguration roomy = new HttpConfiguration(http);
+        roomy.setRequestHeaderSize(2 * http.getRequestHeaderSize());
+        LocalConnector made = new LocalConnector(server, new HttpConnectionFactory(roomy));
+        made.setIdleTimeout(0);
+        connector = made;
+        return made;
+    }
+
+    /** The principal for which a member has passed on a request: empty for none, and null if it comes from a client. */
+    public static @Nullable String principal(Context ctx) {
+        String named = ctx.header(PRINCIPAL);
+        return named != null
+                        && JettyAccess.request(ctx).getConnectionMetaData().getConnector() instanceof LocalConnector
+                ? named
+                : null;
+    }
+
+    /**
+     * Has a holder of a shard answer a GET, or a POST whose body was read. No thread of the HTTP server waits, because that
+     * member's may wait for this one.
+     */
+    public CompletableFuture<Reply> passOn(Context ctx, int shard) throws IOException {
+        boolean reads = !ctx.method().equals(HandlerType.POST);
+        byte[] body = reads ? new byte[0] : RequestBodyReader.of(ctx);
+        String query = ctx.queryString() == null ? "" : "?" + ctx.queryString();
+        StringJoiner head = new StringJoiner("\r\n", "", "\r\n\r\n")
+                .add((reads ? "GET " : "POST ") + ctx.path() + query + " HTTP/1.0")
+                .add(PRINCIPAL + ": " + HttpArguments.guard(ctx).caller().id())
+                .add(RequestIds.HEADER + ": " + RequestIds.of(ctx))
+                .add("Content-Length: " + body.length);
+        ASKED.stream()
+                .filter(name -> ctx.header(name) != null)
+                .forEach(name -> head.add(name + ": " + ctx.header(name)));
+        byte[] request = new ByteWriter(head.length() + body.length)
+                .bytes(head.toString().getBytes(UTF_8))
+                .bytes(body)
+                .toBytes();
+        return holders.ask(shard, request, reads);
+    }
+
+    /** Makes the answer of another member the response to a request. */
+    public static void send(Context ctx, Reply reply) {
+        RequestMemory.of(ctx).countResponse(reply.body().length);
+        for (String line : reply.headers()) {
+            int colon = line.indexOf(':');
+            if (ANSWERED.contains(line.substring(0, colon))) {
+                ctx.header(line.substring(0, colon), line.substring(colon + 1).strip());
+            }
+        }
+        ProblemMapper.answered(ctx);
+        ctx.status(reply.status()).result(reply.body());
+    }
+
+    private Reply exchange(byte[] request) throws IOException {
+        LocalConnector local = connector;
+        if (local == null || !local.isRunning() || local.isShutdown()) {
+            throw new UnavailableException("the member takes no requests now");
+        }
+        ByteBuffer response;
+        try {
+            response = local.getResponse(
+                    ByteBuffer.wrap(request), LedgerRequestForwarder.WORK_PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        } catch (Exception e) {
+            throw new OutcomeUnknownException("the member did not answer the request: " + e, e);
+        }
+        if (response == null || !response.hasRemaining()) {
+            throw new OutcomeUnknownException("the member stopped before it answered", null);
+        }
+        Reply reply = parse(response);
+        if (reply.status() == HttpProblem.Kind.NOT_READY.status()) {
+            throw new UnavailableException("the member that holds it is not ready, or knows no leader");
+        }
+        return reply;
+    }
+
+    /** HTTP/1.0 has no chunks, so the body is all that follows the headers. */
+    private static Reply parse(ByteBuffer response) {
+        int status = Integer.parseInt(line(response).split(" ", -1)[1]);
+        List<String> headers = new ArrayList<>();
+        for (String line; !(line = line(response)).isEmpty(); ) {
+            headers.add(line);
+        }
+        byte[] body = new byte[response.remaining()];
+        response.get(body);
+        return new Reply(status, headers, body);
+    }
+
+    private static String line(ByteBuffer response) {
+        StringBuilder line = new StringBuilder();
+        for (byte next; (next = response.get()) != '\n'; ) {
+            line.append((char) (next & 0xff));
+        }
+        return line.toString().strip();
+    }
+}

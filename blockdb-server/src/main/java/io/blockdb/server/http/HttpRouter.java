@@ -1,0 +1,275 @@
+package io.blockdb.server.http;
+
+import io.blockdb.db.OutcomeUnknownException;
+import io.blockdb.db.RefusedException;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.net.InputSanitizer;
+import io.blockdb.server.net.SharedPortResources;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.UnavailableException;
+import io.blockdb.server.security.CallerAuthenticator;
+import io.blockdb.server.security.ClientAddressGroups;
+import io.blockdb.service.MemoryBudget;
+import io.blockdb.service.Task;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import io.javalin.http.Handler;
+import io.javalin.http.HandlerType;
+import io.javalin.http.HttpResponseException;
+import io.javalin.http.MethodNotAllowedResponse;
+import io.javalin.http.NotFoundResponse;
+import io.javalin.router.Endpoint;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeSet;
+import org.eclipse.jetty.server.Request;
+
+/**
+ * All routes, and what happens before and after each request.
+ *
+ * <p>Threading: any thread.
+ */
+public final class HttpRouter {
+
+    private static final String TAKEN = "io.blockdb.taken";
+    private static final String OPENINGS = "io.blockdb.openings";
+
+    private static final String CORS_HEADERS =
+            "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, X-Request-Id";
+    private static final String CORS_EXPOSED = "ETag, Retry-After, X-Request-Id, " + HttpForwarder.NODE + ", "
+            + HttpForwarder.HEIGHT + ", " + HttpForwarder.LEADER;
+
+    private final HttpSettings settings;
+    private final List<Route> all = new ArrayList<>();
+    private final SharedPortResources traffic;
+    private final Node node;
+
+    private final FeedConnectionLimiter feeds;
+    private final CorsPolicy origins;
+    private final HttpAuthorizer authorizer;
+    private final QueryParameters parameters;
+    private final HttpResponseSender delivery;
+    private final MemoryBudget memory;
+
+    HttpRouter(
+            HttpSettings settings,
+            SharedPortResources traffic,
+            FeedConnectionLimiter feeds,
+            Node node,
+            CallerAuthenticator authenticator,
+            MemoryBudget memory,
+            HttpServer.Application site) {
+        this.settings = settings;
+        this.node = node;
+        this.traffic = traffic;
+        this.feeds = feeds;
+        this.memory = memory;
+
+        this.origins = new CorsPolicy(settings);
+        this.authorizer = new HttpAuthorizer(authenticator, origins, new HostHeaderCheck(settings));
+        this.delivery = new HttpResponseSender(settings.compression());
+        this.parameters = site.parameters();
+        all.addAll(site.routes());
+        if (!settings.tableRoutes()) {
+            all.removeIf(route -> TablePaths.isTemplate(route.template()));
+        }
+        all.sort(Comparator.comparing(Route::template)
+                .thenComparing(route -> route.method().name()));
+    }
+
+    /** All routes, ordered by template and method. */
+    public List<Route> all() {
+        return List.copyOf(all);
+    }
+
+    void register(RoutesConfig config) {
+        config.before(this::take);
+        config.beforeMatched(this::admit);
+        for (Route route : all) {
+            boolean negotiated = route.template().startsWith("/api/") || TablePaths.isTemplate(route.template());
+            Handler handler = negotiated ? route.negotiated() : route.handler();
+            config.addHttpHandler(route.method(), route.template(), handler, route.access());
+            if (route.method().equals(HandlerType.GET)) {
+                config.addHttpHandler(HandlerType.HEAD, route.template(), handler, route.access());
+            }
+        }
+        config.error(500, ctx -> ProblemMapper.answerLate(ctx, settings.requestTimeoutMillis()));
+        config.exception(HttpResponseException.class, this::answer);
+        config.exception(Exception.class, this::answer);
+        config.after(this::finish);
+        config.after(this::deliver);
+    }
+
+    /** The last step of a request. */
+    void deliver(Context ctx) throws IOException {
+        delivery.deliver(ctx);
+    }
+
+    /** Counts the request, and refuses it if there are too many. */
+    void take(Context ctx) {
+        ctx.header(RequestIds.HEADER, traffic.log().id(ctx.header(RequestIds.HEADER)));
+        ctx.attribute(OPENINGS, node.openings());
+        ctx.header("X-Content-Type-Options", "nosniff");
+        ctx.header("Cache-Control", "no-store"); // Routes with responses that may be cached override this.
+        if (settings.compression()) {
+            ctx.header("Vary", "Accept-Encoding");
+        }
+        boolean shared = origins.announce(ctx);
+        if (shared) {
+            ctx.header("Access-Control-Expose-Headers", CORS_EXPOSED);
+        }
+        if (ctx.path().startsWith("/health")) {
+            return; // Health checks must get through especially when the server is overloaded.
+        }
+        // The member that has passed on a request has counted it for its address.
+        String address = HttpForwarder.principal(ctx) != null
+                ? RequestIds.of(ctx)
+                : ClientAddressGroups.of(Request.getRemoteAddr(JettyAccess.request(ctx)));
+        Runnable end = traffic.limits().begin(address);
+        RequestMemory counted = new RequestMemory(ctx, memory, traffic.limits());
+        Runnable release = () -> {
+            end.run();
+            counted.release();
+        };
+        ctx.attribute(TAKEN, release);
+        feeds.offer(ctx);
+        counted.countBody(settings.limits().bodySize());
+        if (ctx.method().equals(HandlerType.OPTIONS)) {
+            options(ctx, shared);
+            ctx.skipRemainingHandlers();
+            finish(ctx);
+        }
+    }
+
+    private void finish(Context ctx) {
+        release(ctx);
+        FeedConnectionLimiter.release(ctx);
+    }
+
+    /** Stops counting a request: it is answered, or has become a stream, which has limits of its own. */
+    public static void release(Context ctx) {
+        Runnable taken = ctx.attribute(TAKEN);
+        if (taken != null) {
+            ctx.attribute(TAKEN, null);
+            taken.run();
+        }
+    }
+
+    private void admit(Context ctx) throws IOException {
+        Endpoint matched = ctx.endpoints().matchedHttpEndpoint();
+        admit(ctx, matched == null ? "" : matched.path, HttpAuthorizer.access(ctx.routeRoles()));
+    }
+
+    /** Checks the caller and the form of a request for the route with this template. */
+    void admit(Context ctx, String route, RouteAccess access) throws IOException {
+        JettyAccess.request(ctx).setAttribute(HttpRequestLogger.ROUTE, route);
+        if (TablePaths.isTemplate(route) && TablePaths.isOfTheServer(ctx.pathParam("table"))) {
+            throw new HttpProblem(
+                            HttpProblem.Kind.NOT_FOUND,
+                            "there is no such path: '" + InputSanitizer.text(ctx.pathParam("table"))
+                                    + "' belongs to the" + " server. For a table of this name use /api/v1 with table=")
+                    .with("reason", "NO_SUCH_PATH");
+        }
+        authorizer.admit(ctx, access, TablePaths.isFeed(route));
+        PercentDecoder.check("the path", ctx.path());
+        PercentDecoder.check("the query", ctx.queryString());
+        parameters.check(ctx.method().name(), route, ctx.queryParamMap());
+        Preconditions.check(ctx, route);
+    }
+
+    /**
+     * Answers which methods a path supports.
+     *
+     * @param shared whether pages of the calling origin may call the server (Fetch, 3.2)
+     */
+    private void options(Context ctx, boolean shared) {
+        String methods = String.join(", ", allowed(ctx.path()));
+        ctx.status(204).header("Allow", methods);
+        if (shared) {
+            ctx.header("Access-Control-Allow-Methods", methods)
+                    .header("Access-Control-Allow-Headers", CORS_HEADERS)
+                    .header("Access-Control-Max-Age", "600");
+        }
+    }
+
+    /** Answers a failure. */
+    void answer(Throwable thrown, Context ctx) {
+        Throwable failure = Task.cause(thrown);
+        if (failure instanceof MethodNotAllowedResponse) {
+            ctx.header("Allow", String.join(", ", allowed(ctx.path())));
+        }
+        if (failure instanceof NotFoundResponse && redirectTrailingSlash(ctx)) {
+            return;
+        }
+        HttpProblem refusal = authorizer.refusal(ctx, failure);
+        if (refusal != null) {
+            ProblemMapper.answer(ctx, refusal);
+            return;
+        }
+        ProblemMapper.answer(
+                ctx,
+                isCausedByClose(failure, ctx)
+                        ? new UnavailableException("the database was reopened during this request: repeat it")
+                        : failure);
+    }
+
+    /** Whether the request failed because the database was closed in the meantime to be reopened. */
+    private boolean isCausedByClose(Throwable failure, Context ctx) {
+        return (failure instanceof IOException || failure instanceof IllegalStateException)
+                && !(failure instanceof OutcomeUnknownException || failure instanceof RefusedException)
+                && !Long.valueOf(node.openings()).equals(ctx.attribute(OPENINGS));
+    }
+
+    /**
+     * Redirects a path that ends with a superfluous slash. The location is relative, so that it also works behind a
+     * proxy that adds a path prefix.
+     */
+    private boolean redirectTrailingSlash(Context ctx) {
+        String path = ctx.path();
+        String without = path.substring(0, Math.max(0, path.length() - 1));
+        boolean reads = ctx.method().equals(HandlerType.GET) || ctx.method().equals(HandlerType.HEAD);
+        if (!reads
+                || !path.endsWith("/")
+                || without.endsWith("/")
+                || !allowed(without).contains("GET")) {
+            return false;
+        }
+        String query = ctx.queryString() == null ? "" : "?" + ctx.queryString();
+        ctx.status(308).header("Location", ".." + without.substring(without.lastIndexOf('/')) + query);
+        return true;
+    }
+
+    /** The methods that a path supports. */
+    private TreeSet<String> allowed(String path) {
+        TreeSet<String> methods = new TreeSet<>();
+        methods.add("OPTIONS");
+        for (Route route : all) {
+            if (matches(route.template(), path)) {
+                methods.add(route.method().name());
+                if (route.method().equals(HandlerType.GET)) {
+                    methods.add("HEAD");
+                }
+            }
+        }
+        return methods;
+    }
+
+    private static boolean matches(String template, String path) {
+        String[] wanted = template.split("/", -1);
+        String[] given = path.split("/", -1);
+        if (TablePaths.isTemplate(template) && given.length > 1 && TablePaths.isOfTheServer(given[1])) {
+            return false;
+        }
+        for (int i = 0; i < wanted.length; i++) {
+            if (wanted[i].startsWith("<")) {
+                return given.length > i;
+            }
+            if (i >= given.length || (!wanted[i].startsWith("{") && !wanted[i].equals(given[i]))) {
+                return false;
+            }
+        }
+        return wanted.length == given.length;
+    }
+}

@@ -1,0 +1,79 @@
+package io.blockdb.server.http;
+
+import io.blockdb.server.http.json.HttpProblem;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decodes percent-encoding (RFC 3986, 2.1) strictly: invalid escapes and invalid UTF-8 are refused instead of being
+ * replaced.
+ */
+final class PercentDecoder {
+    /** The character that decoders substitute for invalid UTF-8. */
+    private static final char REPLACEMENT = '\uFFFD';
+
+    private PercentDecoder() {}
+
+    /**
+     * Decodes the bytes of a text once. The array must not be used afterwards.
+     *
+     * @param what the name of the text in error messages
+     * @throws HttpProblem if a percent sign is not followed by two hex digits
+     */
+    static byte[] decoded(String what, byte[] bytes) {
+        int length = 0;
+        for (int i = 0; i < bytes.length; i++) {
+            byte b = bytes[i];
+            if (b == '%') {
+                int high = i + 2 < bytes.length ? Character.digit(bytes[i + 1], 16) : -1;
+                int low = i + 2 < bytes.length ? Character.digit(bytes[i + 2], 16) : -1;
+                if (high < 0 || low < 0) {
+                    throw HttpProblem.invalid(what + " has a % at byte " + i
+                            + " without two hex digits after it: write %25 for a percent sign");
+                }
+                b = (byte) (high << 4 | low);
+                i += 2;
+            }
+            bytes[length++] = b;
+        }
+        return Arrays.copyOf(bytes, length);
+    }
+
+    /** Decodes UTF-8; throws a {@link HttpProblem} if the bytes are not valid. */
+    static String utf8(String what, byte[] bytes) {
+        try {
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString();
+        } catch (CharacterCodingException e) {
+            throw notText(what);
+        }
+    }
+
+    /**
+     * Refuses a part of a request's target that Javalin would misread. Javalin substitutes U+FFFD for invalid UTF-8,
+     * and drops a value that it cannot decode.
+     *
+     * @param part the part as Jetty read it, with U+FFFD in place of invalid UTF-8; null: there is none
+     * @throws HttpProblem if it is not percent-encoded UTF-8
+     */
+    static void check(String what, @Nullable String part) {
+        if (part == null) {
+            return;
+        }
+        if (part.indexOf(REPLACEMENT) >= 0) {
+            throw notText(what);
+        }
+        if (part.indexOf('%') >= 0) {
+            String unused = utf8(what, decoded(what, part.getBytes(StandardCharsets.UTF_8)));
+        }
+    }
+
+    private static HttpProblem notText(String what) {
+        return HttpProblem.invalid(what + " is not UTF-8: send binary data in base64, with encoding=base64");
+    }
+}

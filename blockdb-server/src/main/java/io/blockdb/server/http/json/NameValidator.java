@@ -1,0 +1,74 @@
+package io.blockdb.server.http.json;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.KeyRange;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the keys and the names of tables that clients send. */
+public final class NameValidator {
+    /** Maximum length of a key (LEDGER.md, section Entry). */
+    public static final int KEY_LENGTH_MAX = 64_000;
+
+    private NameValidator() {}
+
+    /** Checks that the ledger can store a key. */
+    public static byte[] checkedKey(byte[] key, String what) {
+        return checkedKey(key, what, KEY_LENGTH_MAX);
+    }
+
+    /** Checks the length of a key. */
+    public static byte[] checkedKey(byte[] key, String what, int lengthMax) {
+        if (key.length == 0) {
+            throw HttpProblem.invalid(what + " is empty: a key has 1 to " + lengthMax + " bytes");
+        }
+        if (key.length > lengthMax) {
+            throw new HttpProblem(
+                    HttpProblem.Kind.TOO_LARGE,
+                    what + " has " + key.length + " bytes: a key has 1 to " + lengthMax + " bytes");
+        }
+        return key;
+    }
+
+    /** The table with that name; null: {@code default}. */
+    public static TableName table(@Nullable String name) {
+        if (name == null) {
+            return TableName.DEFAULT;
+        }
+        try {
+            return TableName.of(name);
+        } catch (IllegalArgumentException e) {
+            throw HttpProblem.invalid(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The table of that name, which must not be one of BlockDB's own. */
+    public static TableName clientTable(@Nullable String text) {
+        TableName name = table(text);
+        if (name.isSystem()) {
+            throw HttpProblem.invalid("table '" + name + "' is reserved: names that begin with _ belong to BlockDB");
+        }
+        return name;
+    }
+
+    /**
+     * The range of {@code prefix}, or of {@code from} and {@code to}.
+     *
+     * @param texts gives each of these by its name, or null
+     */
+    public static KeyRange range(Function<String, @Nullable String> texts, JsonByteEncoding encoding) {
+        byte[] prefix = bytes(texts, "prefix", encoding);
+        byte[] from = bytes(texts, "from", encoding);
+        byte[] to = bytes(texts, "to", encoding);
+        if (prefix != null && (from != null || to != null)) {
+            throw HttpProblem.invalid("prefix cannot be combined with from or to");
+        }
+        return prefix == null ? KeyRange.between(from, to) : KeyRange.prefix(prefix);
+    }
+
+    private static byte @Nullable [] bytes(
+            Function<String, @Nullable String> texts, String name, JsonByteEncoding encoding) {
+        String text = texts.apply(name);
+        return text == null ? null : encoding.decode(name, text);
+    }
+}

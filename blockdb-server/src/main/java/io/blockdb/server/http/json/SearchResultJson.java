@@ -1,0 +1,84 @@
+package io.blockdb.server.http.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.db.Hits;
+import io.blockdb.db.Query;
+import io.blockdb.db.Revision;
+import io.blockdb.service.Entry;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Writes what a search tells beside its entries. Numbers have all their digits. */
+public final class SearchResultJson {
+    private SearchResultJson() {}
+
+    public static void gaps(JsonGenerator json, List<Hits.Gap> gaps) throws IOException {
+        json.writeArrayFieldStart("gaps");
+        for (Hits.Gap gap : gaps) {
+            json.writeStartObject();
+            json.writeStringField("field", gap.field());
+            json.writeNumberField("missing", gap.missing());
+            json.writeNumberField("unreadable", gap.unreadable());
+            json.writeStringField("key", gap.key());
+            json.writeStringField("value", gap.value());
+            json.writeBooleanField("unknown", gap.unknown());
+            json.writeStringField("nearest", gap.nearest());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+
+    public static void groups(JsonGenerator json, List<Hits.Group> groups) throws IOException {
+        json.writeArrayFieldStart("groups");
+        for (Hits.Group group : groups) {
+            json.writeStartObject();
+            json.writeNumberField("count", group.count());
+            values(json, "values", group.values());
+            json.writeEndObject();
+        }
+        json.writeEndArray();
+    }
+
+    /**
+     * Writes an entry with the fields that a query has chosen. Returns about how many bytes that takes.
+     *
+     * @param whole whether to write the value too
+     */
+    public static long selected(JsonGenerator json, Query query, Entry entry, boolean whole, JsonByteEncoding encoding)
+            throws IOException {
+        Revision revision = entry.revision();
+        long length = revision.key().length;
+        json.writeStartObject();
+        if (whole) {
+            length = EntryJson.content(json, entry, encoding);
+        } else {
+            EntryJson.key(json, revision.key(), encoding);
+            json.writeNumberField("sequence_number", revision.sequence());
+        }
+        Map<String, @Nullable Object> fields = query.select(revision.value());
+        values(json, "fields", fields);
+        json.writeEndObject();
+        for (Map.Entry<String, @Nullable Object> field : fields.entrySet()) {
+            length += field.getKey().length() + String.valueOf(field.getValue()).length();
+        }
+        return length;
+    }
+
+    private static void values(JsonGenerator json, String name, Map<String, @Nullable Object> values)
+            throws IOException {
+        json.writeObjectFieldStart(name);
+        for (Map.Entry<String, @Nullable Object> each : values.entrySet()) {
+            json.writeFieldName(each.getKey());
+            Object value = each.getValue();
+            if (value instanceof String text) {
+                json.writeString(text);
+            } else {
+                json.writeRawValue(value instanceof BigDecimal number ? number.toPlainString() : String.valueOf(value));
+            }
+        }
+        json.writeEndObject();
+    }
+}

@@ -1,0 +1,177 @@
+package io.blockdb.server.http.routes;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.blockdb.base.TableName;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.http.HttpArguments;
+import io.blockdb.server.http.HttpForwarder;
+import io.blockdb.server.http.HttpReplies;
+import io.blockdb.server.http.RequestMemory;
+import io.blockdb.server.http.json.HttpProblem;
+import io.blockdb.server.http.json.PaginationCursor;
+import io.blockdb.server.ledgers.BlockService;
+import io.blockdb.server.ledgers.LedgerTarget;
+import io.blockdb.server.net.InputSanitizer;
+import io.blockdb.server.node.Node;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.Cut;
+import io.blockdb.service.EntryDetail;
+import io.blockdb.service.Moment;
+import io.blockdb.service.NoSuchMomentException;
+import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Task;
+import io.javalin.http.Context;
+import java.io.IOException;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads at the moment that a request asks for, with {@code consistency}, {@code at} and {@code cursor}. All pages of a
+ * listing show the moment at which it began: its cursor holds the cut and a position, so any member can continue it.
+ *
+ * <p>Threading: any thread. No thread waits for the cluster.
+ */
+final class SnapshotRead {
+    private static final long LAG_MILLIS_MAX = 86_400_000;
+    private static final long LAG_MILLIS = 1_000;
+    private static final int ENTRIES_BY_DEFAULT = 100;
+
+    private final Node node;
+    private final BlockService blocks;
+    private final ServerConfig.Limits limits;
+
+    /**
+     * A page of a listing.
+     *
+     * @param ledger the id of the first ledger
+     * @param position where the page begins; null if it is the first one
+     */
+    record Page(Moment moment, String ledger, byte @Nullable [] position) {
+        /** Writes which state the page shows. */
+        void writeHead(JsonGenerator json) throws IOException {
+            Cut cut = moment.cut();
+            json.writeStringField("ledger_id", ledger);
+            json.writeNumberField("height", cut.height(0));
+            if (cut.heights().size() > 1) {
+                json.writeStringField("cut", cut.toString());
+            }
+        }
+
+        /** @param next where the next page begins, or null */
+        void writeCursor(JsonGenerator json, byte @Nullable [] next) throws IOException {
+            json.writeStringField("cursor", next == null ? null : PaginationCursor.text(ledger, moment.cut(), next));
+        }
+    }
+
+    SnapshotRead(Node node, BlockService blocks, ServerConfig.Limits limits) {
+        this.node = node;
+        this.blocks = blocks;
+        this.limits = limits;
+    }
+
+    ServerConfig.Limits limits() {
+        return limits;
+    }
+
+    /** The most entries of a page. */
+    int limit(Context ctx) {
+        return (int) HttpArguments.number(
+                ctx, "limit", 1, limits.pageEntries(), Math.min(ENTRIES_BY_DEFAULT, limits.pageEntries()));
+    }
+
+    /** How much of each entry a listing shows. */
+    static EntryDetail detail(Context ctx) {
+        boolean authors = HttpArguments.flag(ctx, "authors");
+        if (!HttpArguments.flag(ctx, "keys_only")) {
+            return authors ? EntryDetail.AUTHOR : EntryDetail.VALUE;
+        }
+        if (authors) {
+            throw HttpProblem.invalid("authors cannot be combined with keys_only");
+        }
+        return EntryDetail.KEY;
+    }
+
+    /** The present, as current as the request asks. */
+    static ReadPoint current(Context ctx) {
+        String text = ctx.queryParam("consistency");
+        long lag = HttpArguments.number(ctx, "max_lag_ms", 0, LAG_MILLIS_MAX, LAG_MILLIS);
+        for (Consistency each : Consistency.values()) {
+            if (text == null
+                    ? each == Consistency.LINEARIZABLE
+                    : each.toString().equals(text)) {
+                return ReadPoint.NOW.consistency(each, lag).announcing(RequestMemory.of(ctx)::countValue);
+            }
+        }
+        throw HttpProblem.invalid("consistency must be one of " + List.of(Consistency.values()) + ", is '"
+                + InputSanitizer.text(String.valueOf(text)) + "'");
+    }
+
+    /** @param oneKey whether one key is read, for which one height is enough */
+    private static ReadPoint asked(Context ctx, LedgerTarget target, boolean oneKey) throws IOException {
+        ReadPoint now = current(ctx);
+        String text = ctx.queryParam("at");
+        if (text == null) {
+            return now;
+        }
+        if (text.indexOf('-', 1) > 0) {
+            try {
+                return now.time(text, LocalDate.now(ZoneOffset.UTC));
+            } catch (IllegalArgumentException e) {
+                throw HttpProblem.invalid("at: '" + InputSanitizer.text(text)
+                        + "' is not a time: write it like 2026-06-30 or 2026-06-30T23:59:59Z, and a + as %2B");
+            }
+        }
+        int ledgers = target.store().ledgers().size();
+        if (ledgers == 1 || (oneKey && text.matches("[0-9]+"))) {
+            return now.cut(new Cut(List.of(HttpArguments.number(ctx, "at", 0, Long.MAX_VALUE, -1))));
+        }
+        Cut cut = Cut.parse(text, ledgers);
+        if (cut == null) {
+            throw HttpProblem.invalid("at must be a time, or the cut of an earlier answer, which has " + ledgers
+                    + " heights; is '" + InputSanitizer.text(text) + "'. One height needs ledger=");
+        }
+        return now.cut(cut);
+    }
+
+    /** Reads one key. */
+    void key(Context ctx, LedgerTarget target, TableName table, byte[] key, HttpReplies.Reply<Moment> read)
+            throws IOException {
+        at(ctx, target, asked(ctx, target, true).only(table, key), read);
+    }
+
+    /** Reads a page of a listing. */
+    void page(Context ctx, LedgerTarget target, HttpReplies.Reply<Page> read) throws IOException {
+        String ledger = target.ledger();
+        String text = ctx.queryParam("cursor");
+        if (text == null) {
+            at(ctx, target, asked(ctx, target, false), moment -> read.with(new Page(moment, ledger, null)));
+            return;
+        }
+        PaginationCursor.DecodedCursor cursor =
+                PaginationCursor.resume(text, ledger, target.store().ledgers().size());
+        CompletableFuture<Moment> moment = target.store()
+                .read(current(ctx).cut(cursor.cut()))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        Task.cause(failure) instanceof NoSuchMomentException ? PaginationCursor.bad() : failure));
+        answer(ctx, target, moment, fixed -> read.with(new Page(fixed, ledger, cursor.position())));
+    }
+
+    /** Reads at a moment. */
+    void at(Context ctx, LedgerTarget target, ReadPoint at, HttpReplies.Reply<Moment> read) throws IOException {
+        answer(ctx, target, target.store().read(at), read);
+    }
+
+    /** The response names this member and its height. */
+    private void answer(
+            Context ctx, LedgerTarget target, CompletableFuture<Moment> moment, HttpReplies.Reply<Moment> read)
+            throws IOException {
+        HttpReplies.when(ctx, moment, fixed -> {
+            ctx.header(HttpForwarder.NODE, node.nodeId());
+            ctx.header(HttpForwarder.HEIGHT, Long.toString(blocks.height(target)));
+            read.with(fixed);
+        });
+    }
+}

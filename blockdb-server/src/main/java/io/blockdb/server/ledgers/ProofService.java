@@ -1,0 +1,269 @@
+package io.blockdb.server.ledgers;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.proof.Bundle;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.CommitRecord;
+import io.blockdb.proof.EntryLeaf;
+import io.blockdb.proof.GrowthProof;
+import io.blockdb.proof.MalformedException;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.ShardLayout;
+import io.blockdb.proof.StateProof;
+import io.blockdb.raft.ShardService;
+import io.blockdb.server.anchors.AnchorScheduler;
+import io.blockdb.server.node.Node;
+import io.blockdb.server.node.NodeShards;
+import io.blockdb.server.security.AccessGuard;
+import io.blockdb.server.security.Caller;
+import io.blockdb.server.security.ForbiddenException;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.ErrorCode;
+import io.blockdb.service.StoreException;
+import io.blockdb.service.Task;
+import io.blockdb.shards.OutcomeEntry;
+import io.blockdb.shards.Shards;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the proofs that LEDGER.md defines: receipts, checkpoints, consistency proofs, and the bundles of transactions.
+ *
+ * <p>Threading: any thread. Calls block.
+ */
+public final class ProofService {
+    /** A replica may have to read blocks back before it signs them. */
+    private static final Duration PATIENCE = Duration.ofSeconds(40);
+
+    private static final Pattern TRANSACTION = Pattern.compile("[!-~]{1,128}");
+
+    private final Node node;
+    private final EndorsementService endorsements;
+    private final EvidenceFiles evidence;
+    private final NodeShards.@Nullable ServiceLocator<Prover> provers;
+
+    ProofService(Node node, AnchorScheduler anchors) {
+        NodeShards shards = node.shards();
+        this.node = node;
+        this.endorsements = new EndorsementService(node, anchors);
+        this.evidence = new EvidenceFiles(node, anchors);
+        this.provers = shards == null
+                ? null
+                : shards.offer(Prover.class, PATIENCE, shard -> new LedgerProver(shards.node(shard), shards, true));
+    }
+
+    /** Adds cosignatures and time stamps to these proofs. */
+    public EndorsementService endorsements() {
+        return endorsements;
+    }
+
+    /** Puts these proofs into evidence files. */
+    public EvidenceFiles evidence() {
+        return evidence;
+    }
+
+    private BlockDb database(LedgerTarget target) throws IOException {
+        return node.ledger(target.shard()).database();
+    }
+
+    /** The caller with the rights that hold for what was just read of a ledger. Shard 0 has the rights itself. */
+    static Caller reader(LedgerTarget target) throws IOException {
+        AccessGuard guard = target.guard();
+        return target.shard() == 0 ? guard.now() : Task.await(guard.current(Consistency.LINEARIZABLE, 0));
+    }
+
+    /**
+     * The receipt of an entry of a key, or null if there is none.
+     *
+     * @param sequence the entry's sequence, or -1 for the newest entry
+     */
+    public @Nullable Receipt receipt(LedgerTarget target, TableName table, byte[] key, long sequence, boolean cosigned)
+            throws IOException {
+        boolean unused = seesValue(target.guard().now(), table);
+        Receipt receipt = of(target, prover -> Optional.ofNullable(prover.receipt(table, key, sequence, cosigned)))
+                .orElse(null);
+        return receipt == null ? null : shown(isHere(target) ? target.guard().now() : reader(target), receipt);
+    }
+
+    /** The receipt of the entry with a sequence. */
+    public Receipt receipt(LedgerTarget target, long sequence, boolean cosigned) throws IOException {
+        Receipt receipt = of(target, prover -> prover.receiptAt(sequence, cosigned));
+        return shown(reader(target), receipt);
+    }
+
+    /**
+     * One page of a proof of state.
+     *
+     * @param beforeReading runs after the wait for a root, and before the page takes memory; it may run twice
+     */
+    public StateProof state(LedgerTarget target, StateRequest request, Runnable beforeReading) throws IOException {
+        boolean unused = seesValue(target.guard().now(), request.table());
+        boolean here = isHere(target);
+        if (!here) {
+            beforeReading.run();
+        }
+        StateProof proof = here
+                ? new LedgerProver(node.ledger(target.shard()), node.shards(), false).state(request, beforeReading)
+                : ask(target.shard(), prover -> prover.state(request));
+        return seesValue(here ? target.guard().now() : reader(target), request.table()) ? proof : proof.withheld();
+    }
+
+    /** Waits until the next proof of a ledger covers every acknowledged write. Other members do that by themselves. */
+    public void awaitCurrent(LedgerTarget target) throws IOException {
+        if (isHere(target)) {
+            Task.await(node.ledger(target.shard()).awaitCurrent(Consistency.LINEARIZABLE, 0));
+        }
+    }
+
+    private boolean isHere(LedgerTarget target) throws IOException {
+        NodeShards shards = node.shards();
+        return shards == null || shards.store().isHere(target.shard());
+    }
+
+    /** Asks this member's replica as it is, or else a member that holds the ledger. */
+    private <R> R of(LedgerTarget target, ShardService.Call<Prover, R> call) throws IOException {
+        return isHere(target)
+                ? call.on(new LedgerProver(node.ledger(target.shard()), node.shards(), false))
+                : ask(target.shard(), call);
+    }
+
+    private static Receipt shown(Caller caller, Receipt receipt) {
+        return seesValue(caller, TableName.of(receipt.table())) ? receipt : receipt.withheld();
+    }
+
+    /**
+     * A caller who may audit but not read gets the proof without the value. A caller who may do neither must not learn
+     * that the entry exists. The layout of the shards is as public as the verifier keys, because every verifier needs it.
+     */
+    private static boolean seesValue(Caller caller, TableName table) {
+        boolean reads = table.equals(ShardLayout.TABLE) || caller.mayRead(table);
+        if (!reads) {
+            caller.requireAudit();
+        }
+        return reads;
+    }
+
+    /** The newest checkpoint, or a new one if that has fewer blocks than asked. */
+    public Checkpoint checkpoint(LedgerTarget target, long atLeast, boolean cosigned) throws IOException {
+        BlockDb db = database(target);
+        long blocks = db.snapshot().height() + 1;
+        if (atLeast > blocks) {
+            throw new StoreException(
+                    ErrorCode.NOT_FOUND, "there is no checkpoint of " + atLeast + " blocks: the ledger has " + blocks);
+        }
+        Checkpoint newest = cosigned ? node.ledger(target.shard()).cosignedCheckpoint() : db.newestCheckpoint();
+        return newest == null || newest.treeSize() < atLeast ? db.checkpoint() : newest;
+    }
+
+    /** As {@link Prover#growth}. */
+    public GrowthProof growth(LedgerTarget target, long from, long to) throws IOException {
+        return of(target, prover -> prover.growth(from, to));
+    }
+
+    /** As {@link BlockDb#keys}. */
+    public List<LedgerKey> keys(LedgerTarget target) throws IOException {
+        return database(target).keys();
+    }
+
+    /** As {@link Node#rotateKey}. */
+    public KeyRotation rotateKey(LedgerTarget target, boolean lost) throws IOException {
+        String unused = target.guard().confirmAdmin();
+        return node.ledger(target.shard()).rotateKey(lost);
+    }
+
+    private <R> R ask(int shard, ShardService.Call<Prover, R> call) throws IOException {
+        return provers == null
+                ? call.on(new LedgerProver(node, null, true))
+                : provers.service().call(shard, call);
+    }
+
+    /** For each ledger, a checkpoint that covers every write that it has acknowledged. */
+    public List<Prover.Signed> checkpoints(boolean cosigned) throws IOException {
+        ShardService.Call<Integer, Prover.Signed> sign = shard -> ask(shard, prover -> prover.checkpoint(cosigned));
+        NodeShards shards = node.shards();
+        return shards == null ? List.of(sign.on(0)) : shards.all().each(sign);
+    }
+
+    /**
+     * The proof of all that a transaction has written.
+     *
+     * @throws StoreException unless a ledger has its commit
+     */
+    public Bundle bundle(AccessGuard guard, String id, boolean cosigned) throws IOException {
+        List<Bundle.Part> parts = new ArrayList<>();
+        for (int shard : TRANSACTION.matcher(id).matches() ? completed(id) : List.<Integer>of()) {
+            Optional<Bundle.Part> part = ask(shard, prover -> Optional.ofNullable(prover.part(id, cosigned)));
+            parts.add(part.orElseThrow(() -> notCommitted(id)));
+        }
+        if (parts.isEmpty()) {
+            throw notCommitted(id);
+        }
+        Bundle bundle = new Bundle(parts);
+        checkRights(Task.await(guard.current(Consistency.LINEARIZABLE, 0)), bundle);
+        return bundle;
+    }
+
+    private static StoreException notCommitted(String id) {
+        String shown = TRANSACTION.matcher(id).matches() ? "transaction '" + id + "'" : "such a transaction";
+        return new StoreException(
+                ErrorCode.NOT_FOUND,
+                "no ledger has a commit of " + shown + ": it is unknown, open or aborted, or it has written nothing");
+    }
+
+    /** Finishes the parts of a committed transaction, and returns its shards, the home first. Decides nothing. */
+    private List<Integer> completed(String id) throws IOException {
+        NodeShards shards = node.shards();
+        if (shards == null) {
+            return List.of(0);
+        }
+        Shards all = shards.all();
+        OutcomeEntry outcomeEntry = all.decision(id);
+        if (outcomeEntry == null) {
+            return List.of();
+        }
+        all.complete(id, outcomeEntry);
+        List<Integer> used = new ArrayList<>(List.of(outcomeEntry.shard()));
+        for (CommitRecord.Part part :
+                Objects.requireNonNull(outcomeEntry.decision()).parts()) {
+            used.add(all.layout().shardOf(part.ledger()));
+        }
+        return used;
+    }
+
+    /** The caller must be allowed to see every entry. The outcomes come with the entries. */
+    private static void checkRights(Caller caller, Bundle bundle) {
+        Bundle.Part home = bundle.parts().get(0);
+        List<byte[]> entries =
+                bundle.parts().stream().flatMap(part -> part.entries().stream()).toList();
+        for (byte[] entry : entries.isEmpty() ? List.of(home.outcome().entry()) : entries) {
+            if (!sees(caller, entry)) {
+                caller.requireAudit();
+            }
+        }
+        byte[] previous = home.previous();
+        if (previous != null && !sees(caller, previous)) {
+            throw new ForbiddenException("the bundle includes the entry before the transaction, which you may not read:"
+                    + " ask an auditor for it");
+        }
+    }
+
+    private static boolean sees(Caller caller, byte[] entry) {
+        try {
+            EntryLeaf leaf = EntryLeaf.parse(entry, 0, entry.length);
+            return caller.mayAudit()
+                    || caller.mayRead(leaf.table())
+                    || (!caller.id().isEmpty() && caller.id().equals(leaf.author()));
+        } catch (MalformedException e) {
+            throw new IllegalStateException("a replica has sent an invalid entry", e);
+        }
+    }
+}

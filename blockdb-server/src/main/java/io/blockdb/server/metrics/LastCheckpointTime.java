@@ -1,0 +1,29 @@
+package io.blockdb.server.metrics;
+
+import io.blockdb.db.Stats;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out when the newest checkpoint was signed. This is the modification time of the file that records it, which is
+ * written with each signature.
+ */
+public final class LastCheckpointTime {
+    private LastCheckpointTime() {}
+
+    /** The time in microseconds since the Unix epoch; null: no checkpoint was signed. */
+    public static @Nullable Long micros(Stats stats) throws IOException {
+        if (stats.signedBlocks() == 0) {
+            return null;
+        }
+        try {
+            return Files.getLastModifiedTime(stats.directory().resolve("keys").resolve("ANCHOR"))
+                    .to(TimeUnit.MICROSECONDS);
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.blockdb.server.node;
+
+import io.blockdb.raft.MemberStatus;
+import io.blockdb.raft.calls.Voter;
+import io.blockdb.raft.placement.ClusterTopology;
+import io.blockdb.raft.placement.ReplicaStatus;
+import io.blockdb.server.node.ClusterHealth.Problem;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Works out the {@link ClusterHealth} from what the members have said. */
+final class ClusterHealthBuilder {
+    private static final String NO_LEADER = "it has no leader. Start the members that are missing, or see"
+            + " 'blockdb-cli cluster recover --help' if they are lost";
+
+    private final List<Problem> problems = new ArrayList<>();
+    private boolean available = true;
+    private int lossesSurvived = Integer.MAX_VALUE;
+
+    private ClusterHealthBuilder() {}
+
+    /** Of a cluster with one ledger. */
+    static ClusterHealth of(List<MemberStatus> members) {
+        ClusterHealthBuilder survey = new ClusterHealthBuilder();
+        Map<String, String> voters = new TreeMap<>();
+        members.forEach(member -> voters.put(member.nodeId(), member.problem()));
+        survey.add(0, members.stream().anyMatch(member -> member.role().equals("LEADER")), voters);
+        return survey.result();
+    }
+
+    /** Of a cluster with shards. */
+    static ClusterHealth of(ClusterTopology topology, int shards, int replicationFactor) {
+        ClusterHealthBuilder survey = new ClusterHealthBuilder();
+        int wanted = Math.min(replicationFactor, topology.members().size());
+        for (int shard = 0; shard < shards; shard++) {
+            Map<String, String> voters = new TreeMap<>();
+            for (Voter voter : topology.voters(shard)) {
+                voters.put(voter.nodeId(), problem(topology, shard, voter));
+            }
+            survey.add(shard, topology.leader(shard) != null, voters);
+            if (!voters.isEmpty() && voters.size() < wanted) {
+                survey.problems.add(new Problem(
+                        shard,
+                        "",
+                        "it has " + voters.size() + " of " + wanted + " replicas: see 'cluster balance --plan'"));
+            }
+        }
+        return survey.result();
+    }
+
+    private static String problem(ClusterTopology topology, int shard, Voter voter) {
+        ReplicaStatus replica = topology.of(shard, voter);
+        if (replica != null) {
+            return replica.problem();
+        }
+        return topology.of(0, voter) == null ? MemberStatus.SILENT : "it has lost its replica, and must copy it again";
+    }
+
+    /** @param voters the problem of each, or an empty text */
+    private void add(int shard, boolean hasLeader, Map<String, String> voters) {
+        if (!hasLeader) {
+            available = false;
+            problems.add(new Problem(shard, "", NO_LEADER));
+        }
+        int working = 0;
+        for (Map.Entry<String, String> voter : voters.entrySet()) {
+            if (voter.getValue().isEmpty()) {
+                working++;
+            } else {
+                problems.add(new Problem(shard, voter.getKey(), voter.getValue()));
+            }
+        }
+        int majority = voters.size() / 2 + 1;
+        lossesSurvived = Math.min(lossesSurvived, hasLeader ? Math.max(0, working - majority) : 0);
+    }
+
+    private ClusterHealth result() {
+        return new ClusterHealth(problems, available, lossesSurvived);
+    }
+}

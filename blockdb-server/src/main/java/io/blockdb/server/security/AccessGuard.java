@@ -1,0 +1,139 @@
+package io.blockdb.server.security;
+
+import io.blockdb.db.Condition;
+import io.blockdb.server.node.Node;
+import io.blockdb.service.Consistency;
+import io.blockdb.service.LocalStore;
+import io.blockdb.service.Task;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * The rights of one caller while it is served. A caller is admitted once, but its request may wait: for its body, for a
+ * lock, or until this member has caught up. So the rights are looked up again where they take effect.
+ *
+ * <p>Threading: any thread.
+ */
+public final class AccessGuard {
+    private final CallerAuthenticator authenticator;
+    private final Node node;
+    private final RequestMetadata facts;
+    private final Executor threads;
+    private volatile Rights rights;
+
+    /**
+     * What a caller may do.
+     *
+     * @param basis the entries that say so
+     * @param entries how many entries the ledger had when they were found to be the newest; -1 if never
+     */
+    record Rights(Caller caller, List<Condition.Unchanged> basis, long entries) {}
+
+    AccessGuard(CallerAuthenticator authenticator, Node node, RequestMetadata facts, Caller caller, Executor threads) {
+        this.authenticator = authenticator;
+        this.node = node;
+        this.facts = facts;
+        this.threads = threads;
+        this.rights = new Rights(caller, List.of(), -1);
+    }
+
+    /** All keys, as far as the caller may use them. */
+    public GuardedStore store() {
+        return new GuardedStore(node.store(), this);
+    }
+
+    /** This member's replica of one shard with its system tables, to read only. */
+    public GuardedStore ledger(int shard) {
+        return new GuardedStore(new LocalStore(node.ledger(shard)), this);
+    }
+
+    /** The principals, as far as the caller may see and change them. */
+    public GuardedPrincipals principals() {
+        return new GuardedPrincipals(authenticator, node, facts, this);
+    }
+
+    /** Whether the caller would still be admitted. Unlike {@link #now}, this notices that a session or a token has expired. */
+    public boolean isAdmitted() throws IOException {
+        return authenticator.reauthenticate(facts, caller()) != null;
+    }
+
+    /** The caller as it was last seen. */
+    public Caller caller() {
+        return rights.caller;
+    }
+
+    /**
+     * The caller as this member knows it now. That covers everything that was read before from the ledger of the
+     * principals.
+     *
+     * @throws UnauthorizedException if its credentials have ended
+     */
+    public Caller now() throws IOException {
+        return rights().caller;
+    }
+
+    Rights rights() throws IOException {
+        Rights known = rights;
+        if (known.caller.principal() == null) {
+            return known;
+        }
+        long entries = node.database().snapshot().sequence();
+        for (Caller caller = known.caller; known.entries != entries; ) {
+            long checked = caller.proof().entries();
+            List<Condition.Unchanged> basis =
+                    node.principals().basis(caller.id(), caller.proof().token());
+            if (basis.stream().allMatch(entry -> entry.sequence() < checked)) {
+                known = new Rights(caller, basis, entries);
+                rights = known;
+            } else {
+                Caller again = authenticator.reauthenticate(facts, caller);
+                if (again == null) {
+                    throw new UnauthorizedException(
+                            "the credentials were revoked, or their principal was removed", caller.id());
+                }
+                caller = again;
+            }
+        }
+        return known;
+    }
+
+    /**
+     * Asks the cluster, and completes with the caller as it is at least that current. It is for what another member or
+     * another ledger will do, and for changes that have no conditions.
+     */
+    public CompletableFuture<Caller> confirm(Consistency consistency, long maxLagMillis) {
+        return caller().principal() == null
+                ? CompletableFuture.completedFuture(caller())
+                : Task.after(
+                        Task.start(() -> node.awaitCurrent(consistency, maxLagMillis)),
+                        threads,
+                        () -> Task.now(this::now));
+    }
+
+    /** Waits until the cluster has confirmed that the caller is an admin, and returns its id. */
+    public String confirmAdmin() throws IOException {
+        caller().requireAdmin();
+        Caller caller = Task.await(confirm(Consistency.LINEARIZABLE, 0));
+        caller.requireAdmin();
+        return caller.id();
+    }
+
+    /**
+     * Completes with the rights that hold for what was read before, or is written next, in any ledger. One ledger has its revocations before
+     * the values that follow them. With shards, shard 0 must catch up first.
+     */
+    public CompletableFuture<Caller> current(Consistency consistency, long maxLagMillis) {
+        return node.shards() == null ? Task.now(this::now) : confirm(consistency, maxLagMillis);
+    }
+
+    Executor threads() {
+        return threads;
+    }
+
+    /** Records a change in the audit trail. */
+    void done(String what) {
+        authenticator.trail().done(facts, caller().id(), what);
+    }
+}

@@ -1,0 +1,401 @@
+package io.blockdb.server.security;
+
+import io.blockdb.access.ApiToken;
+import io.blockdb.access.Principal;
+import io.blockdb.access.TokenText;
+import io.blockdb.db.Principals;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.node.Node;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.Locale;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates callers by the credentials in the request: an API token or a session token ({@code Authorization:
+ * Bearer}), or a name and password ({@code Authorization: Basic}). Removing a principal or revoking a token takes
+ * effect with the next request.
+ *
+ * <p>Lockouts slow down password guessing. Failed attempts first lock out the principal at the address they came from,
+ * then that address for all principals, and finally the principal everywhere. Each lockout is twice as long as the one
+ * before. Tokens cannot be guessed, so a valid token is always accepted. Only a few passwords are hashed at the same
+ * time, so that hashing does not take all cores.
+ *
+ * <p>Threading: any thread.
+ */
+public final class CallerAuthenticator {
+    /** A source is locked out after this many times the failures that lock out one principal there. */
+    private static final int SOURCE_FACTOR = 4;
+
+    /** A principal is locked out everywhere after this many times those failures. */
+    private static final int PRINCIPAL_FACTOR = 20;
+
+    private static final int HASHING_WAIT_SECONDS = 2;
+
+    /** Approximate limit of requests that wait for hashing. Each blocks a thread. */
+    private static final int HASHING_QUEUE_MAX = 64;
+
+    /** Maximum length of the header: enough for a name and a password, in UTF-8 and base64. */
+    private static final int HEADER_LENGTH_MAX = 8192;
+
+    private final ServerConfig.Auth settings;
+    private final Node node;
+    private final InstantSource clock;
+    private final InstantSource calendar;
+    private final LoginSessions sessions;
+    private final Lockout pairs;
+    private final Lockout sources;
+    private final Lockout names;
+    private final VerifiedPasswordCache verified = new VerifiedPasswordCache();
+    private final Semaphore hashing;
+    private final AuditTrail trail = new AuditTrail();
+
+    /** A gate that uses one clock for everything. */
+    public CallerAuthenticator(ServerConfig.Auth settings, Node node, InstantSource clock) {
+        this(settings, node, clock, clock);
+    }
+
+    /**
+     * Creates a gate.
+     *
+     * @param node the node whose principals are admitted
+     * @param clock measures sessions and lockouts; must never jump
+     * @param calendar the current time, which decides whether tokens have expired
+     */
+    public CallerAuthenticator(ServerConfig.Auth settings, Node node, InstantSource clock, InstantSource calendar) {
+        this.settings = settings;
+        this.node = node;
+        this.clock = clock;
+        this.calendar = calendar;
+        this.sessions = new LoginSessions(settings.sessionDuration());
+        int failures = settings.lockoutFailures();
+        Duration first = settings.lockoutTime();
+        Duration longest = settings.lockoutTimeMax();
+        this.pairs = new Lockout(failures, first, longest);
+        Duration fading = longest.dividedBy(failures);
+        this.sources = new Lockout(SOURCE_FACTOR * failures, first, longest, fading);
+        this.names = new Lockout(PRINCIPAL_FACTOR * failures, first, longest, fading);
+        this.hashing = new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
+    }
+
+    /**
+     * A successful login.
+     *
+     * @param token the bearer token for the following requests
+     * @param expiresAt when the session ends, in microseconds since the Unix epoch
+     */
+    public record Login(Principal principal, String token, long expiresAt) {
+        /** Leaves out the token. */
+        @Override
+        public String toString() {
+            return "login of " + principal.id();
+        }
+    }
+
+    /** Whether callers must authenticate. */
+    public boolean enabled() {
+        return settings.enabled();
+    }
+
+    /** PBKDF2 iterations for new passwords. */
+    public int passwordRounds() {
+        return settings.passwordRounds();
+    }
+
+    /** The audit trail. */
+    public AuditTrail trail() {
+        return trail;
+    }
+
+    /**
+     * Authenticates the caller of a request.
+     *
+     * @param reading whether the request only reads, which the settings may allow without authentication
+     * @throws UnauthorizedException if the credentials are missing or wrong
+     * @throws LockedOutException if the attempt was not checked
+     * @throws IOException if the principals cannot be read
+     */
+    public Caller admit(RequestMetadata facts, boolean reading) throws IOException {
+        if (!settings.enabled()) {
+            return Caller.ANYBODY;
+        }
+        String header = facts.authorization();
+        if (header == null) {
+            if (reading && !settings.requireAuthForReads()) {
+                return Caller.READER;
+            }
+            throw new UnauthorizedException("authentication is required: send a token (Authorization: Bearer …)"
+                    + " or a name and password"
+                    + " (Authorization: Basic …); POST /api/v1/auth/login gives a token for a name and password");
+        }
+        return admit(facts, header);
+    }
+
+    /**
+     * The caller of a request that another member of the cluster has admitted and passed on.
+     *
+     * @param principal id of the principal; empty if authentication is off there
+     * @throws IOException if the principals cannot be read
+     */
+    public Caller forwardedCaller(String principal) throws IOException {
+        if (principal.isEmpty()) {
+            return settings.enabled() ? Caller.NOBODY : Caller.ANYBODY;
+        }
+        Caller.AuthenticationBasis proof = new Caller.AuthenticationBasis(null, -1, entries());
+        Principal known = node.principals().find(principal);
+        return known == null || !known.active() ? Caller.NOBODY : Caller.of(known, proof);
+    }
+
+    private long entries() throws IOException {
+        return node.database().snapshot().sequence();
+    }
+
+    /**
+     * The way to the data for a caller that was admitted.
+     *
+     * @param threads runs what follows a wait for the cluster
+     */
+    public AccessGuard guard(RequestMetadata facts, Caller caller, Executor threads) {
+        return new AccessGuard(this, node, facts, caller, threads);
+    }
+
+    /**
+     * Authenticates the caller of a long-running request again. Returns null if the request would not be admitted now.
+     * This does not count as a login attempt. If the request has a password, it is not hashed again: the check is only
+     * that the principal still has the same password.
+     *
+     * @throws IOException if the principals cannot be read
+     */
+    public @Nullable Caller reauthenticate(RequestMetadata facts, Caller caller) throws IOException {
+        Principal known = caller.principal();
+        String header = facts.authorization();
+        if (known == null) {
+            return caller;
+        }
+        Caller.AuthenticationBasis proof = new Caller.AuthenticationBasis(
+                caller.proof().token(), caller.proof().password(), entries());
+        Principal now = header == null
+                ? node.principals().find(known.id())
+                : header.regionMatches(true, 0, "Bearer ", 0, 7)
+                        ? byToken(header.substring(7).strip())
+                        : principalIfUnchanged(node.principals(), known.id(), proof.password());
+        return now != null && now.active() ? Caller.of(now, proof) : null;
+    }
+
+    /** When the API token of a caller expires, in milliseconds since the Unix epoch; {@code Long.MAX_VALUE} if never. */
+    public long tokenEndMillis(Caller caller) throws IOException {
+        String id = caller.proof().token();
+        ApiToken token = id == null || id.isEmpty() ? null : node.principals().token(caller.id(), id);
+        return token == null || token.expiresAt() == 0 ? Long.MAX_VALUE : token.expiresAt() / 1_000;
+    }
+
+    private Caller admit(RequestMetadata facts, String header) throws IOException {
+        int space = header.indexOf(' ');
+        String scheme = space < 0 ? "" : header.substring(0, space).toLowerCase(Locale.ROOT);
+        String shown = header.substring(space + 1).strip();
+        if (header.length() > HEADER_LENGTH_MAX || !(scheme.equals("bearer") || scheme.equals("basic"))) {
+            throw new UnauthorizedException(
+                    "the Authorization header is not valid: expected 'Bearer TOKEN' or 'Basic …'");
+        }
+        long entries = entries();
+        if (scheme.equals("basic")) {
+            String[] nameAndPassword = basic(shown);
+            Principals.Proven proven = byPassword(facts, nameAndPassword[0], nameAndPassword[1]);
+            return Caller.of(proven.principal(), new Caller.AuthenticationBasis("", proven.credential(), entries));
+        }
+        Principal principal = byToken(shown);
+        if (principal == null) {
+            Instant now = clock.instant();
+            checkNotLocked(sources, ClientAddressGroups.of(facts.source()), now);
+            // A token that was valid once is not a guess. A program that still uses an expired one must not lock out a
+            // user who logs in again.
+            if (!LoginSessions.isToken(shown) && TokenText.parse(shown) == null) {
+                sources.failed(ClientAddressGroups.of(facts.source()), now);
+            }
+            throw new UnauthorizedException("the token is unknown, expired or revoked");
+        }
+        TokenText token = LoginSessions.isToken(shown) ? null : TokenText.parse(shown);
+        return Caller.of(principal, new Caller.AuthenticationBasis(token == null ? "" : token.id(), -1, entries));
+    }
+
+    private @Nullable Principal byToken(String shown) throws IOException {
+        Principals principals = node.principals();
+        if (LoginSessions.isToken(shown)) {
+            LoginSessions.Session session = sessions.find(shown, clock.instant());
+            return session == null ? null : principalIfUnchanged(principals, session.principal(), session.credential());
+        }
+        TokenText text = TokenText.parse(shown);
+        Principals.Proven proven = text == null ? null : principals.byToken(text, micros(calendar.instant()));
+        return proven == null ? null : proven.principal();
+    }
+
+    private static long micros(Instant instant) {
+        return ChronoUnit.MICROS.between(Instant.EPOCH, instant);
+    }
+
+    private static String[] basic(String shown) {
+        try {
+            byte[] decoded = Base64.getDecoder().decode(shown);
+            String text = StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(decoded))
+                    .toString();
+            int colon = text.indexOf(':');
+            if (colon >= 0) {
+                return new String[] {text.substring(0, colon), text.substring(colon + 1)};
+            }
+        } catch (CharacterCodingException | IllegalArgumentException e) {
+            throw new UnauthorizedException(BASIC_FORM);
+        }
+        throw new UnauthorizedException(BASIC_FORM);
+    }
+
+    private static final String BASIC_FORM = "the text after 'Basic' is not the base64 of NAME:PASSWORD in UTF-8";
+
+    /**
+     * Checks a name and password, and starts a session.
+     *
+     * @throws UnauthorizedException if the name or the password is wrong
+     * @throws LockedOutException if the attempt was not checked
+     */
+    public Login login(RequestMetadata facts, String name, String password) throws IOException {
+        Principals.Proven proven = byPassword(facts, name, password);
+        LoginSessions.NewSession opened = sessions.open(proven.principal().id(), proven.credential(), clock.instant());
+        trail.done(facts, proven.principal().id(), "logged in");
+        return new Login(
+                proven.principal(), opened.token(), micros(calendar.instant().plus(settings.sessionDuration())));
+    }
+
+    /**
+     * Checks the password of a principal that is already authenticated.
+     *
+     * @throws UnauthorizedException if it is wrong
+     * @throws LockedOutException if the attempt was not checked
+     */
+    public void prove(RequestMetadata facts, Principal principal, String password) throws IOException {
+        Principals.Proven proven = byPassword(facts, principal.name(), password);
+        if (!proven.principal().id().equals(principal.id())) {
+            throw new UnauthorizedException("the name or password is wrong", principal.id());
+        }
+    }
+
+    /** Ends the session whose token is in the request. Returns whether there was one. */
+    public boolean logout(RequestMetadata facts) {
+        String header = facts.authorization();
+        if (header == null || !header.regionMatches(true, 0, "Bearer ", 0, 7)) {
+            return false;
+        }
+        return sessions.end(header.substring(7).strip());
+    }
+
+    private Principals.Proven byPassword(RequestMetadata facts, String name, String password) throws IOException {
+        String source = ClientAddressGroups.of(facts.source());
+        checkNotLocked(name, source);
+        Principals.Proven known = remembered(name, password);
+        if (known != null) {
+            succeeded(name, source);
+            return known;
+        }
+        if (hashing.getQueueLength() >= HASHING_QUEUE_MAX || !acquire()) {
+            throw new LockedOutException("too many passwords are being checked: try again", 1);
+        }
+        try {
+            // Meanwhile, other requests may have checked the same password, or caused a lockout.
+            checkNotLocked(name, source);
+            known = remembered(name, password);
+            if (known != null) {
+                return known;
+            }
+            Principals.Proven proven =
+                    node.principals().byPassword(name, password.toCharArray(), settings.passwordRounds());
+            Instant now = clock.instant();
+            if (proven == null) {
+                pairs.failed(pair(name, source), now);
+                sources.failed(source, now);
+                names.failed(limited(name), now);
+                Principal claimed = node.principals().named(name);
+                throw new UnauthorizedException("the name or password is wrong", claimed == null ? "" : claimed.id());
+            }
+            succeeded(name, source);
+            verified.add(name, password, proven, now);
+            return proven;
+        } finally {
+            hashing.release();
+        }
+    }
+
+    /**
+     * After a successful login, forgets the earlier failures of this name from this source, and takes them off the
+     * source's count. Other names keep their failures, so that an attacker gains nothing by logging in with an account
+     * of his own. The name's count over all sources also stays, because somebody else may be guessing.
+     */
+    private void succeeded(String name, String source) {
+        Instant now = clock.instant();
+        sources.reduceFailures(source, pairs.succeeded(pair(name, source), now), now);
+    }
+
+    /** The result of an earlier check of the same password, if it is still valid. */
+    private Principals.@Nullable Proven remembered(String name, String password) throws IOException {
+        Principals.Proven known = verified.find(name, password, clock.instant());
+        if (known == null) {
+            return null;
+        }
+        Principal principal =
+                principalIfUnchanged(node.principals(), known.principal().id(), known.credential());
+        return principal == null ? null : new Principals.Proven(principal, known.credential());
+    }
+
+    /**
+     * The current state of a principal; null if it was removed or has another password than the one that was checked.
+     */
+    private static @Nullable Principal principalIfUnchanged(Principals principals, String id, long credential)
+            throws IOException {
+        Principal principal = principals.find(id);
+        return principal != null && principal.active() && principals.passwordSequence(id) == credential
+                ? principal
+                : null;
+    }
+
+    private boolean acquire() {
+        try {
+            return hashing.tryAcquire(HASHING_WAIT_SECONDS, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    private void checkNotLocked(String name, String source) {
+        Instant now = clock.instant();
+        checkNotLocked(pairs, pair(name, source), now);
+        checkNotLocked(sources, source, now);
+        checkNotLocked(names, limited(name), now);
+    }
+
+    private static void checkNotLocked(Lockout lockout, String name, Instant now) {
+        Duration left = lockout.remaining(name, now);
+        if (!left.isZero()) {
+            int seconds = (int) Math.min(Integer.MAX_VALUE, left.plusMillis(999).toSeconds());
+            throw new LockedOutException("too many failed attempts: try again in " + seconds + " seconds", seconds);
+        }
+    }
+
+    private static String pair(String name, String source) {
+        return source + " " + limited(name);
+    }
+
+    /** Shortens a name to the maximum length that principals can have, to limit memory. */
+    private static String limited(String name) {
+        return name.length() > Principal.NAME_LENGTH_MAX ? name.substring(0, Principal.NAME_LENGTH_MAX) : name;
+    }
+}

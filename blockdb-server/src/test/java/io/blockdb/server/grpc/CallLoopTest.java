@@ -1,0 +1,54 @@
+package io.blockdb.server.grpc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A lane and its writer share a thread only while neither has to wait for the other. */
+@Timeout(180)
+class CallLoopTest {
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final CallLoop loop = new CallLoop(threads);
+    private final CompletableFuture<Thread> writing = new CompletableFuture<>();
+
+    @AfterEach
+    void stop() {
+        threads.shutdown();
+    }
+
+    @Test
+    void theLaneGoesOnWhileItsFormerThreadWaitsAsTheWriter() throws Exception {
+        CompletableFuture<Thread> first = new CompletableFuture<>();
+        CompletableFuture<Boolean> room = new CompletableFuture<>();
+        loop.execute(() -> {
+            first.complete(Thread.currentThread());
+            loop.writer.execute(() -> {
+                writing.complete(Thread.currentThread());
+                room.join();
+            });
+        });
+        assertEquals(first.get(), writing.get());
+        loop.execute(() -> room.complete(true));
+        room.get();
+    }
+
+    @Test
+    void theWriterStartsAlthoughTheLaneNeverRests() throws Exception {
+        loop.execute(() -> {
+            loop.writer.execute(() -> writing.complete(Thread.currentThread()));
+            stayBusy();
+        });
+        writing.get();
+    }
+
+    private void stayBusy() {
+        if (!writing.isDone()) {
+            loop.execute(this::stayBusy);
+        }
+    }
+}

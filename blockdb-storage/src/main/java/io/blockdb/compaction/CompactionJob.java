@@ -1,0 +1,181 @@
+package io.blockdb.compaction;
+
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.MergingCursor;
+import io.blockdb.io.FileSystem;
+import io.blockdb.manifest.SstableInfo;
+import io.blockdb.sstable.SstableFormat;
+import io.blockdb.sstable.SstableOptions;
+import io.blockdb.sstable.SstableSummary;
+import io.blockdb.sstable.SstableWriter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+
+/**
+ * Runs compactions that are not trivial moves: merges the inputs, and writes and syncs the outputs and their names. The
+ * caller must update the manifest. Until then the outputs are not used.
+ *
+ * <p>An output ends when it has about the full size, or overlaps too many bytes of the grandparents, but only if the
+ * next entry has another key.
+ *
+ * <p>Threading: one thread at a time, except that other threads may change the result of {@code cancelled}.
+ */
+public final class CompactionJob {
+    /** Number of entries written between two calls of {@code cancelled}. */
+    private static final int ENTRIES_PER_LOOK = 256;
+
+    private final FileSystem fileSystem;
+    private final Path dataDirectory;
+    private final CompactionOptions options;
+    private final SstableOptions sstableOptions;
+    private final LongSupplier fileNumbers;
+    private final BooleanSupplier cancelled;
+
+    /**
+     * Creates an instance for several compactions.
+     *
+     * @param fileNumbers returns unique numbers for new files
+     * @param cancelled whether to stop
+     */
+    public CompactionJob(
+            FileSystem fileSystem,
+            Path dataDirectory,
+            CompactionOptions options,
+            SstableOptions sstableOptions,
+            LongSupplier fileNumbers,
+            BooleanSupplier cancelled) {
+        this.fileSystem = fileSystem;
+        this.dataDirectory = dataDirectory;
+        this.options = options;
+        this.sstableOptions = sstableOptions;
+        this.fileNumbers = fileNumbers;
+        this.cancelled = cancelled;
+    }
+
+    /** The manifest's description of an SSTable in a level. */
+    public static SstableInfo info(SstableSummary summary, int level) {
+        return new SstableInfo(
+                summary.fileNumber(),
+                level,
+                summary.fileSize(),
+                summary.entries(),
+                summary.smallestKey(),
+                summary.largestKey(),
+                summary.smallestSequence(),
+                summary.largestSequence());
+    }
+
+    /**
+     * Runs a compaction. If it fails, all of its output files are deleted.
+     *
+     * @param cursors one cursor for each of {@link Compaction#inputs}, with complete index keys; always closed
+     * @return the outputs in {@link Compaction#outputLevel}, sorted by key, with exactly the entries of the inputs
+     * @throws CancellationException if {@code cancelled} returned true
+     * @throws IllegalStateException if the number of entries differs from the manifest
+     */
+    public List<SstableInfo> run(Compaction compaction, List<EntryCursor> cursors) throws IOException {
+        Outputs outputs = new Outputs(compaction);
+        try (MergingCursor merged = new MergingCursor(cursors)) {
+            return outputs.write(merged);
+        } catch (IOException | RuntimeException | Error e) {
+            outputs.delete(e);
+            throw e;
+        }
+    }
+
+    /** The outputs of one compaction. */
+    private final class Outputs {
+        private final Compaction compaction;
+        private final List<SstableInfo> finished = new ArrayList<>();
+        private final GrandparentOverlapTracker meter;
+
+        private byte[] lastKey = new byte[64];
+        private int lastKeyLength;
+
+        Outputs(Compaction compaction) {
+            this.compaction = compaction;
+            this.meter = new GrandparentOverlapTracker(compaction.grandparents());
+        }
+
+        List<SstableInfo> write(EntryCursor merged) throws IOException {
+            boolean more = merged.first();
+            while (more) {
+                more = writeOne(merged);
+            }
+            long expected = entries(compaction.inputs());
+            long found = entries(finished);
+            if (expected != found) {
+                throw new IllegalStateException(
+                        "a compaction of " + expected + " entries read " + found + ": " + compaction);
+            }
+            Path directory = SstableFormat.path(dataDirectory, 1).getParent();
+            fileSystem.syncDirectory(Objects.requireNonNull(directory));
+            return List.copyOf(finished);
+        }
+
+        /** Writes one file, starting with the current entry of the cursor. Returns whether there are more entries. */
+        private boolean writeOne(EntryCursor merged) throws IOException {
+            long number = fileNumbers.getAsLong();
+            meter.beginFile();
+            try (SstableWriter writer =
+                    new SstableWriter(fileSystem, SstableFormat.path(dataDirectory, number), number, sstableOptions)) {
+                boolean more = true;
+                for (long count = 0; more && !isComplete(writer, merged, count); count++) {
+                    if (count % ENTRIES_PER_LOOK == 0 && cancelled.getAsBoolean()) {
+                        throw new CancellationException("the compaction was cancelled");
+                    }
+                    writer.add(
+                            merged.keyArray(),
+                            merged.keyOffset(),
+                            merged.keyLength(),
+                            merged.sequence(),
+                            merged.valueArray(),
+                            merged.valueOffset(),
+                            merged.valueLength());
+                    more = merged.next();
+                }
+                finished.add(info(writer.finish(), compaction.outputLevel()));
+                return more;
+            }
+        }
+
+        /** Whether the file, which has {@code count} entries, ends before the current entry of the cursor. */
+        private boolean isComplete(SstableWriter writer, EntryCursor merged, long count) {
+            byte[] key = merged.keyArray();
+            int offset = merged.keyOffset();
+            int length = merged.keyLength();
+            if (count > 0 && Arrays.equals(lastKey, 0, lastKeyLength, key, offset, offset + length)) {
+                return false;
+            }
+            if (length > lastKey.length) {
+                lastKey = new byte[Math.max(length, 2 * lastKey.length)];
+            }
+            System.arraycopy(key, offset, lastKey, 0, length);
+            lastKeyLength = length;
+            long met = meter.moveTo(lastKey, length);
+            return count > 0
+                    && (writer.fileSizeEstimate() >= options.sstableSize() || met > options.grandparentBytesMax());
+        }
+
+        void delete(Throwable cause) {
+            for (SstableInfo file : finished) {
+                try {
+                    fileSystem.delete(SstableFormat.path(dataDirectory, file.fileNumber()));
+                } catch (IOException e) {
+                    cause.addSuppressed(e);
+                }
+            }
+        }
+
+        private static long entries(List<SstableInfo> files) {
+            return files.stream().mapToLong(SstableInfo::entries).sum();
+        }
+    }
+}

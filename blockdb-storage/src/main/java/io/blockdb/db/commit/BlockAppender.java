@@ -1,0 +1,144 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.Position;
+import io.blockdb.db.Applied;
+import io.blockdb.db.Proposal;
+import io.blockdb.db.Timings;
+import io.blockdb.db.index.LastBlockCache;
+import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.rules.BatchDecider;
+import io.blockdb.db.rules.DecisionView;
+import io.blockdb.db.rules.ShardsTable;
+import io.blockdb.db.rules.TableCatalog;
+import io.blockdb.db.rules.UniqueIndexes;
+import io.blockdb.db.rules.VerifiedBlock;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.ledger.BlockEntry;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.proof.BlockHeader;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides proposals, appends their blocks and indexes them. {@code Engine} has the contract.
+ *
+ * <p>Threading: any thread. Calls exclude each other.
+ */
+public final class BlockAppender {
+    private final LedgerState state;
+    private final Ledger ledger;
+    private final LsmIndex index;
+    private final TableCatalog catalog;
+    private final Timings timings;
+    private final UniqueIndexes unique;
+    private final BlockIndexer indexer;
+    private final LastBlockCache lastBlock;
+
+    public BlockAppender(LedgerState state, UniqueIndexes unique) {
+        this.state = state;
+        this.ledger = state.ledger();
+        this.index = state.index();
+        this.catalog = state.catalog();
+        this.timings = state.timings();
+        this.unique = unique;
+        this.indexer = new BlockIndexer(index, ledger);
+        this.lastBlock = new LastBlockCache(ledger);
+    }
+
+    public LedgerState state() {
+        return state;
+    }
+
+    /** As {@code Engine.apply}. */
+    public Applied apply(Proposal proposal) throws IOException {
+        return state.change(() -> applyLocked(proposal));
+    }
+
+    private Applied applyLocked(Proposal proposal) throws IOException {
+        long begin = timings.now();
+        LedgerPoint before = ledger.head();
+        ProposedBlock block = new ProposedBlock(
+                proposal,
+                before,
+                state.ledgerId(),
+                new DecisionView(
+                        index, before == null ? null : ledger, lastBlock, before == null ? 0 : before.entries()));
+        BatchDecider decider = block.decide(catalog, unique, state.openParts(), state.level());
+        timings.record(Timings.Stage.DECIDE, begin);
+        // Read before the append: a read that fails must change nothing.
+        List<@Nullable BlockHeader> earlier = block.earlierBlocks(lastBlock);
+        Ledger.AppendResult appended = null;
+        if (!block.planned().isEmpty()) {
+            appended = append(block, proposal.position());
+            decider.tablesChanged().forEach(catalog::put);
+            state.appended(appended.header().ledgerId(), decider.level());
+            if (decider.level() >= ShardsTable.LEVEL) {
+                state.openParts().remember(headAfterAppend().entries(), decider.openParts());
+            }
+        }
+        state.applied(proposal.position());
+        return new Applied(
+                CommitOutcomes.of(block.decisions(), earlier, appended), appended == null ? null : ledger.head());
+    }
+
+    private Ledger.AppendResult append(ProposedBlock block, Position position) throws IOException {
+        long begin = timings.now();
+        List<BlockEntry> entries = block.entries();
+        ledger.keepFree(index.unflushedBytes());
+        Ledger.AppendResult appended = ledger.append(block.header(entries), entries, position);
+        begin = timings.record(Timings.Stage.WRITE, begin);
+        indexer.add(block.planned(), appended, entries);
+        index.blockInserted(headAfterAppend());
+        timings.record(Timings.Stage.INDEX, begin);
+        return appended;
+    }
+
+    private LedgerPoint headAfterAppend() {
+        return Objects.requireNonNull(ledger.head(), "a ledger without a head after an append");
+    }
+
+    /** As {@code Engine.appendVerified}. */
+    public void appendVerified(LedgerBlock block) throws IOException {
+        index.writeStalls().await();
+        index.commitLock().lock();
+        try {
+            state.checkWritable();
+            LedgerPoint before = ledger.head();
+            VerifiedBlock verified = VerifiedBlock.of(
+                    block, before == null ? Ledger.GENESIS : before, state.ledgerId(), catalog, state.level());
+            appendChecked(verified);
+        } finally {
+            index.commitLock().unlock();
+        }
+    }
+
+    private void appendChecked(VerifiedBlock verified) throws IOException {
+        LedgerPoint before = ledger.head();
+        try {
+            ledger.keepFree(index.unflushedBytes());
+            long begin = timings.now();
+            Ledger.AppendResult appended = ledger.append(verified.header(), verified.entries(), verified.position());
+            begin = timings.record(Timings.Stage.WRITE, begin);
+            insert(verified, appended);
+            timings.record(Timings.Stage.INDEX, begin);
+        } catch (IOException e) {
+            state.failUnlessUnchanged(before, e);
+            throw e;
+        } catch (RuntimeException | Error e) {
+            state.fail(e);
+            throw e;
+        }
+    }
+
+    private void insert(VerifiedBlock block, Ledger.AppendResult appended) {
+        indexer.add(block, appended);
+        index.blockInserted(headAfterAppend());
+        block.tablesChanged().forEach(catalog::put);
+        state.appended(block.header().ledgerId(), block.level());
+        state.applied(block.position());
+    }
+}

@@ -1,0 +1,50 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.base.Hash;
+import io.blockdb.db.Commit;
+import io.blockdb.db.Decision;
+import io.blockdb.db.Outcome;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.proof.BlockHeader;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Turns what was decided about the batches of a proposal into the answers to their writers. */
+final class CommitOutcomes {
+    private CommitOutcomes() {}
+
+    /**
+     * The answers, in the order of the decisions.
+     *
+     * @param earlier for each decision that names a batch of an earlier block, the header of that block
+     * @param appended the new block, or null if there is none
+     */
+    static List<Outcome> of(
+            List<Decision> decisions, List<@Nullable BlockHeader> earlier, Ledger.@Nullable AppendResult appended) {
+        List<Outcome> outcomes = new ArrayList<>(decisions.size());
+        for (int i = 0; i < decisions.size(); i++) {
+            BlockHeader header = earlier.get(i);
+            if (decisions.get(i) instanceof Decision.Refused refused) {
+                outcomes.add(new Outcome.Refused(refused.reason()));
+            } else if (decisions.get(i) instanceof Decision.Existing existing && header != null) {
+                outcomes.add(new Outcome.Committed(
+                        commit(header, header.hash(), existing.sequence(), existing.entries(), true)));
+            } else if (appended == null) {
+                throw new IllegalStateException("entries were decided and not appended");
+            } else if (decisions.get(i) instanceof Decision.Existing existing) {
+                outcomes.add(new Outcome.Committed(
+                        commit(appended.header(), appended.hash(), existing.sequence(), existing.entries(), true)));
+            } else if (decisions.get(i) instanceof Decision.Added added) {
+                long sequence = appended.header().firstSequence() + added.firstEntry();
+                outcomes.add(new Outcome.Committed(
+                        commit(appended.header(), appended.hash(), sequence, added.entries(), false)));
+            }
+        }
+        return outcomes;
+    }
+
+    private static Commit commit(BlockHeader block, Hash hash, long sequence, int entries, boolean existing) {
+        return new Commit(sequence, entries, block.height(), hash, block.timestamp(), existing);
+    }
+}

@@ -1,0 +1,51 @@
+package io.blockdb.db.commit;
+
+import io.blockdb.base.Hash;
+import io.blockdb.db.Batch;
+import io.blockdb.db.Outcome;
+import io.blockdb.db.ReadOnlyException;
+import io.blockdb.db.Replication;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The replication of a member's database that is opened without its cluster. It refuses every write, because the cluster
+ * would put another block at the same height. The database can still be read, signed, backed up and repaired.
+ */
+public final class OfflineMemberReplication implements Replication {
+    private final Path directory;
+
+    public OfflineMemberReplication(Path directory) {
+        this.directory = directory;
+    }
+
+    public ReadOnlyException refusal() {
+        return new ReadOnlyException(
+                directory
+                        + " belongs to a member of a cluster, and a write here would give its ledger a second history;"
+                        + " nothing was written. Start its server, and write with --url. If the cluster is lost for"
+                        + " good, see 'blockdb-cli cluster recover --help'",
+                null);
+    }
+
+    @Override
+    public CompletableFuture<List<Outcome>> replicate(List<Batch> batches) {
+        return CompletableFuture.failedFuture(refusal());
+    }
+
+    @Override
+    public boolean leads() {
+        return false;
+    }
+
+    /** The cluster has committed every block here. */
+    @Override
+    public void awaitAgreement(long blocks, Hash root) {}
+
+    @Override
+    public Set<String> otherNodes() {
+        return Set.of();
+    }
+}

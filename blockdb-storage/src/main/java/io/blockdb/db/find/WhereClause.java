@@ -1,0 +1,134 @@
+package io.blockdb.db.find;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The conditions of a search. An entry is found if it fulfils all ranges and all of the rest.
+ *
+ * @param text as they were written
+ * @param ranges at most one for each field. An index can serve them
+ * @param rest what only a value can tell
+ */
+public record WhereClause(String text, List<FieldRange> ranges, List<Expression> rest) {
+    /** No conditions. */
+    public static final WhereClause NONE = new WhereClause("", List.of(), List.of());
+
+    private static final int DEPTH_MAX = 50;
+
+    /** A condition. As in SQL, it is true, false or unknown. */
+    sealed interface Expression permits FieldRange, Contains, Not, Junction {}
+
+    /** A text of a field has this part. */
+    record Contains(Field field, String part) implements Expression {}
+
+    record Not(Expression test) implements Expression {}
+
+    /** @param all whether the tests are joined by {@code and}, or else by {@code or} */
+    record Junction(boolean all, List<Expression> tests) implements Expression {}
+
+    /**
+     * Reads conditions such as {@code customer.id = 17 and (total >= 1000 or not paid = true)}.
+     *
+     * @throws IllegalArgumentException if the text cannot be read
+     */
+    public static WhereClause parse(String text) {
+        if (text.isBlank()) {
+            return NONE;
+        }
+        QueryTokenizer in = new QueryTokenizer(text);
+        Expression whole = any(in, 0);
+        in.expectEnd("'and', 'or' or the end");
+        Map<Field, FieldRange> ranges = new LinkedHashMap<>();
+        List<Expression> rest = new ArrayList<>();
+        for (Expression test : conjuncts(whole)) {
+            if (test instanceof FieldRange range) {
+                ranges.put(range.field(), range);
+            } else {
+                rest.add(test);
+            }
+        }
+        for (Expression test : rest) {
+            // A choice of values lies between the first and the last of them, so an index of the field helps.
+            if (test instanceof Junction choice
+                    && choice.tests.get(0) instanceof FieldRange first
+                    && choice.tests.stream().allMatch(first::isAlike)) {
+                ranges.putIfAbsent(
+                        first.field(),
+                        choice.tests.stream().map(FieldRange.class::cast).reduce(first, FieldRange::around));
+            }
+        }
+        return new WhereClause(text, List.copyOf(ranges.values()), List.copyOf(rest));
+    }
+
+    private static List<Expression> conjuncts(Expression test) {
+        return test instanceof Junction joined && joined.all ? joined.tests : List.of(test);
+    }
+
+    private static Expression joined(boolean all, List<Expression> tests) {
+        return tests.size() == 1 ? tests.get(0) : new Junction(all, tests);
+    }
+
+    private static Expression any(QueryTokenizer in, int depth) {
+        List<Expression> tests = new ArrayList<>();
+        do {
+            tests.add(all(in, depth));
+        } while (in.take("or"));
+        return joined(false, tests);
+    }
+
+    /** The ranges of one field become one range, so that one element of an array must fulfil all of them. */
+    private static Expression all(QueryTokenizer in, int depth) {
+        Map<Field, FieldRange> ranges = new LinkedHashMap<>();
+        List<Expression> tests = new ArrayList<>();
+        do {
+            for (Expression test : conjuncts(single(in, depth))) {
+                if (test instanceof FieldRange range) {
+                    ranges.merge(range.field(), range, FieldRange::and);
+                } else {
+                    tests.add(test);
+                }
+            }
+        } while (in.take("and"));
+        tests.addAll(ranges.values());
+        return joined(true, tests);
+    }
+
+    private static Expression single(QueryTokenizer in, int depth) {
+        if (depth > DEPTH_MAX) {
+            throw in.expected("at most " + DEPTH_MAX + " levels of parentheses and 'not'");
+        }
+        if (in.take("(")) {
+            Expression inside = any(in, depth + 1);
+            in.expect(")", "'and', 'or' or )");
+            return inside;
+        }
+        if (in.takeUnlessField("not")) {
+            return new Not(single(in, depth + 1));
+        }
+        Field field = in.field();
+        if (in.take("!=") || in.take("<>")) {
+            return new Not(FieldRange.equalTo(field, in));
+        }
+        return in.take("not") ? new Not(comparison(field, in)) : comparison(field, in);
+    }
+
+    private static Expression comparison(Field field, QueryTokenizer in) {
+        if (in.take("contains")) {
+            return new Contains(field, FieldRange.text(field, in));
+        }
+        if (!in.take("in")) {
+            return FieldRange.read(field, in);
+        }
+        in.expect("(", "a list of values in parentheses");
+        List<Expression> values = new ArrayList<>();
+        do {
+            in.countName();
+            values.add(FieldRange.equalTo(field, in));
+        } while (in.take(","));
+        in.expect(")", "a comma or )");
+        return joined(false, values);
+    }
+}

@@ -1,0 +1,66 @@
+package io.blockdb.db.index;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.ledger.Ledger;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out erasures: overwrites values and salts in the ledger after the entries of {@code _erasures} are on disk.
+ *
+ * <ol>
+ * <li>Sync the ledger and record its end beside it. Otherwise recovery could mistake a half overwritten value for a
+ *   torn write.
+ * <li>Remove what indexes of fields have of the values. Afterwards nobody could tell where that is. Before the sync,
+ *   a crash could undo the erasure and leave an index without a value that still counts.
+ * <li>Overwrite the values and sync.
+ * <li>The caller records this in the manifest. Until then, the next open repeats all steps.
+ * </ol>
+ *
+ * <p>Threading: the maintenance thread.
+ */
+final class ErasureExecutor {
+    private static final Logger LOG = LoggerFactory.getLogger(ErasureExecutor.class);
+
+    /** The most erasures in one step. Each segment is synced once per step, and the manifest is written once. */
+    private static final int TOGETHER_MAX = 1000;
+
+    private final Ledger ledger;
+    private final ErasureQueue queue;
+
+    ErasureExecutor(Ledger ledger, ErasureQueue queue) {
+        this.ledger = ledger;
+        this.queue = queue;
+    }
+
+    /**
+     * Carries out some due erasures. Returns the end of the entries that are synced for it, or -1 if nothing is due.
+     */
+    long step() throws IOException {
+        SortedMap<Long, Long> due = queue.due(TOGETHER_MAX);
+        if (due.isEmpty()) {
+            return -1;
+        }
+        ledger.recordHead();
+        queue.eraseDerived(due.values());
+        Map<Long, CorruptionException> notFound = ledger.eraseValues(new TreeSet<>(due.values()));
+        List<Long> done = new ArrayList<>();
+        due.forEach((erasure, erased) -> {
+            CorruptionException reason = notFound.get(erased);
+            if (reason == null) {
+                done.add(erasure);
+            } else {
+                LOG.error("sequence {} cannot be erased as sequence {} says: {}", erased, erasure, reason.getMessage());
+                queue.markUnresolvable(erasure, reason);
+            }
+        });
+        queue.markCompleted(done);
+        return due.lastKey() + 1;
+    }
+}

@@ -1,0 +1,169 @@
+package io.blockdb.db.index;
+
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.db.find.IndexKeys;
+import io.blockdb.db.find.SortField;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.StoredValue;
+import io.blockdb.proof.EntryLeaf;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
+
+/**
+ * Adds some blocks of the ledger to an index, in bounded memory. A block of arrays can give a thousand times its size.
+ * So the entries are collected in a buffer, and a full buffer becomes a file at once, also in the middle of a block.
+ * These files join the index together, in {@link #finish}. A step that never fills its buffer goes into the memtable.
+ *
+ * <p>Threading: one thread, and one step of an index at a time. A second thread writes one buffer while the next fills.
+ */
+public final class FieldIndexUpdate implements Closeable {
+    /** A step with more bytes needs its turn at the {@link FieldIndexMemory}. No buffer is smaller. */
+    private static final long SMALL_BYTES_MAX = 128 << 10;
+
+    /** Others get their turn after this many bytes of the ledger, or when the third buffer is nearly full. */
+    private static final long LEDGER_BYTES_MAX = 32 << 20;
+
+    /** Not the common pool: the program's writers may fill that, and they wait for unique indexes. */
+    private static final Executor THREADS = task -> new Thread(task, "blockdb-find-part").start();
+
+    private final FieldIndex index;
+    private final FieldIndexMemory memory;
+    private final TableName table;
+    private final boolean unique;
+    private final IndexKeys keys;
+    private final IntConsumer work;
+
+    private List<FieldEntry> buffer = new ArrayList<>();
+    private long bufferBytes;
+    private long writtenBytes;
+    private long ledgerBytes;
+    private boolean large;
+    private CompletableFuture<Void> writing = CompletableFuture.allOf();
+
+    /** @param work counts the work, in entries of an index; an exception that it throws ends the step */
+    public FieldIndexUpdate(
+            FieldIndex index, TableName table, List<SortField> fields, boolean unique, IntConsumer work) {
+        this.index = index;
+        this.memory = index.memory();
+        this.table = table;
+        this.unique = unique;
+        this.keys = new IndexKeys(fields, unique, work);
+        this.work = work;
+    }
+
+    /** Reads the next block. Returns false if the index is being closed, or if a reader has no more memory. */
+    public boolean add(LedgerBlock block) throws IOException {
+        ledgerBytes += block.frameLength();
+        work.accept(1 + block.entryCount() / 8);
+        long first = block.header().firstSequence();
+        for (int i = (int) Math.max(0, index.inserted() - first); i < block.entryCount(); i++) {
+            EntryLeaf leaf = block.leaf(i);
+            if (leaf.kind() == EntryLeaf.KIND_PUT && leaf.isOf(table)) {
+                if (!index.takesMore()) {
+                    return false;
+                }
+                add(leaf, first + i, block.value(i));
+            }
+        }
+        return true;
+    }
+
+    private void add(EntryLeaf leaf, long sequence, StoredValue value) throws IOException {
+        if (value.isErased()) {
+            return;
+        }
+        if (leaf.saltLength() > 0) {
+            index.getsErasable();
+        }
+        List<IndexKeys.Pair> pairs = keys.of(leaf.key(), sequence, value.value());
+        for (int i = 0; i < pairs.size(); i++) {
+            FieldEntry entry = new FieldEntry(pairs.get(i), sequence);
+            buffer.add(entry);
+            bufferBytes += entry.bytes();
+        }
+        work.accept(1 + pairs.size());
+        if (!large && bufferBytes > SMALL_BYTES_MAX) {
+            memory.takeBuffers(unique, work);
+            large = true;
+        }
+        if (bufferBytes > memory.bufferBytes()) {
+            empty(sequence + 1);
+        }
+    }
+
+    /** Hands on the buffer, which has the entries below a sequence. */
+    private void empty(long end) throws IOException {
+        List<FieldEntry> full = buffer;
+        buffer = new ArrayList<>();
+        writtenBytes += bufferBytes;
+        bufferBytes = 0;
+        if (index.isReadOnly()) {
+            index.insert(full, end);
+            return;
+        }
+        awaitWritten();
+        writing = CompletableFuture.runAsync(
+                () -> {
+                    try {
+                        index.writeAhead(full);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                },
+                THREADS);
+    }
+
+    private void awaitWritten() throws IOException {
+        CompletableFuture<Void> begun = writing;
+        writing = CompletableFuture.allOf();
+        try {
+            begun.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof UncheckedIOException unchecked) {
+                throw unchecked.getCause();
+            }
+            throw e;
+        }
+    }
+
+    /** Whether the step should end with the last block. */
+    public boolean isLong() {
+        return ledgerBytes > LEDGER_BYTES_MAX || writtenBytes + bufferBytes > memory.bufferBytes() * 11 / 4;
+    }
+
+    /** Makes the entries a part of the index, which then reaches the end of the last block. */
+    public void finish(LedgerPoint end) throws IOException {
+        if (index.isReadOnly() || !large || (writtenBytes == 0 && bufferBytes <= memory.share())) {
+            if (index.mustFlush()) {
+                index.flushFull(); // An earlier flush has failed.
+            }
+            index.insert(buffer, end.entries());
+            index.reach(end);
+        } else {
+            awaitWritten();
+            index.writeAhead(buffer);
+            index.commitAhead(end);
+        }
+    }
+
+    /** Deletes the files of a step that was not finished. */
+    @Override
+    public void close() throws IOException {
+        try {
+            awaitWritten();
+        } finally {
+            if (large) {
+                index.dropAhead();
+                memory.returnBuffers(unique);
+            }
+        }
+    }
+}

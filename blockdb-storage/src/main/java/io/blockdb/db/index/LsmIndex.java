@@ -1,0 +1,579 @@
+package io.blockdb.db.index;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.blockdb.base.ByteWriter;
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.IndexHit;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.MergingCursor;
+import io.blockdb.base.TableName;
+import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.db.IndexBehindException;
+import io.blockdb.db.Options;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.ledger.ValueLocation;
+import io.blockdb.manifest.IndexVersion;
+import io.blockdb.manifest.SstableInfo;
+import io.blockdb.memtable.KeyedEntry;
+import io.blockdb.memtable.Memtable;
+import io.blockdb.sstable.PageCache;
+import io.blockdb.sstable.SharedSstable;
+import io.blockdb.sstable.SstableCache;
+import io.blockdb.sstable.SstableFormat;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The LSM index. The newest entries are in the active memtable, older ones in memtables that wait to be flushed, the
+ * rest in SSTables. The index is derived from the ledger, so losing it loses no data.
+ *
+ * <p>The committer inserts entries. When the memtable is full, the committer freezes it and starts a new one. {@link
+ * IndexMaintenance} flushes and compacts in the background. If too many memtables or level-0 SSTables wait for it, the
+ * committer waits too ({@link WriteStallController}). This bounds the memory; the stalls are counted.
+ *
+ * <p>Threading: {@link #insert}, {@link #blockInserted} and {@link #freeze} on the committer only. Reads from any
+ * thread, without locks: a reader uses the current {@link IndexState}.
+ */
+public final class LsmIndex implements AutoCloseable {
+    /**
+     * The most memtables that a read-only open fills with missing blocks. A writer with the same settings has fewer that
+     * are not flushed.
+     */
+    public static final int READ_ONLY_MEMTABLES_MAX = 8;
+
+    private final Options options;
+    private final SstableCache cache;
+    private final SstableRefCounts sstables;
+
+    /** Counts the memory that other databases share; null if this one has its own. */
+    private final MemtableMemory.@Nullable Usage memory;
+
+    private final FieldIndexMemory fields;
+
+    private volatile IndexState state;
+    private volatile @Nullable Throwable failure;
+    private volatile boolean stopped;
+    private volatile @Nullable IOException damage;
+    private volatile @Nullable IndexBehindException unreadable;
+
+    private final Object monitor = new Object();
+
+    @GuardedBy("monitor")
+    private Runnable wakeMaintenance = () -> {};
+
+    private volatile Supplier<@Nullable String> problem = () -> null;
+
+    /** Whether compactions fail or have too little disk space. */
+    private volatile boolean compactionBlocked;
+
+    private final WriteStallController room = new WriteStallController(monitor, this::hasRoom, this::wake);
+    private final Lock commitLock = new ReentrantLock();
+
+    private final ErasureQueue erasures = new ErasureQueue();
+    private final DeadRanges deadRanges = new DeadRanges();
+
+    private volatile long newestDeclaration = -1;
+
+    /** Used by the committer only. */
+    private final ByteWriter value = new ByteWriter(1024);
+
+    /**
+     * @param memory shared with other databases, or null
+     * @param deleteFile deletes an SSTable that is no longer needed
+     */
+    public LsmIndex(
+            Options options,
+            SstableCache cache,
+            @Nullable MemtableMemory memory,
+            IndexVersion version,
+            LongConsumer deleteFile) {
+        this.options = options;
+        this.memory = memory == null ? null : memory.use();
+        this.fields = memory != null
+                ? memory.fields()
+                : new FieldIndexMemory(options.memtableSizeLimit()
+                        * (options.readOnly() ? READ_ONLY_MEMTABLES_MAX : options.memtablesMax()));
+        this.cache = cache;
+        this.sstables = new SstableRefCounts(cache, deleteFile);
+        synchronized (monitor) {
+            this.state = new IndexState(new Memtable(), List.of(), sstables.live(version));
+        }
+    }
+
+    /**
+     * Sets who does the background work.
+     *
+     * @param wake called when there is something to flush or compact
+     * @param failing describes background work that keeps failing and is retried, or returns null
+     */
+    void onWork(Runnable wake, Supplier<@Nullable String> failing) {
+        synchronized (monitor) {
+            wakeMaintenance = wake;
+        }
+        problem = failing;
+    }
+
+    /** Describes background work that keeps failing and is retried, or returns null. */
+    @Nullable
+    public String problem() {
+        return problem.get();
+    }
+
+    public IndexState state() {
+        return state;
+    }
+
+    /** The part of the memtables' memory that the indexes of fields take. */
+    FieldIndexMemory fieldMemory() {
+        return fields;
+    }
+
+    /** The erasures to be carried out. */
+    public ErasureQueue erasures() {
+        return erasures;
+    }
+
+    /** The newest entry of {@code _indexes} that was inserted since the database was opened; -1 if there is none. */
+    public long newestDeclaration() {
+        return newestDeclaration;
+    }
+
+    /** Ranges in which every key is deleted or expired. */
+    public DeadRanges deadRanges() {
+        return deadRanges;
+    }
+
+    /** Held while appending to the ledger and the index. */
+    public Lock commitLock() {
+        return commitLock;
+    }
+
+    /** Wakes the maintenance thread. */
+    public void wake() {
+        synchronized (monitor) {
+            wakeMaintenance.run();
+        }
+    }
+
+    /** Inserts an entry. Only reads that include its sequence see it. */
+    public void insert(
+            TableName table,
+            byte[] key,
+            int keyOffset,
+            int keyLength,
+            long sequence,
+            int kind,
+            long expiresAt,
+            byte[] entryValue,
+            @Nullable ValueLocation place) {
+        value.clear();
+        IndexValue.encode(value, kind, expiresAt, entryValue, place);
+        state.active().insert(table, key, keyOffset, keyLength, sequence, value.array(), 0, value.size());
+        if (table.isSystem()) {
+            if (table.equals(SystemTables.ERASURES)) {
+                erasures.applied(sequence, SystemTables.erasedSequence(key, keyOffset, keyLength));
+            } else if (table.equals(SystemTables.INDEXES)) {
+                newestDeclaration = sequence;
+            }
+        }
+    }
+
+    /** As {@link Memtable#prefetch}. */
+    public void prefetch(List<? extends KeyedEntry> entries, int next) {
+        state.active().prefetch(entries, next);
+    }
+
+    /**
+     * Ends the entries of a block. Freezes the memtable if it is full.
+     *
+     * @param head the end of the block in the ledger
+     */
+    public void blockInserted(LedgerPoint head) {
+        long active = state.active().memoryBytes();
+        long limit = options.memtableSizeLimit();
+        boolean full = active >= limit - limit / 4 && active >= limit - fields.used() / options.memtablesMax();
+        if (memory != null) {
+            memory.set(unflushedBytes());
+            full |= memory.isTooLarge(active);
+        }
+        if (full) {
+            freeze(head);
+        }
+    }
+
+    /**
+     * Moves the active memtable to those that wait to be flushed, and starts a new one. Does nothing if it is empty.
+     */
+    public void freeze(LedgerPoint head) {
+        synchronized (monitor) {
+            IndexState before = state;
+            if (before.active().entryCount() == 0) {
+                return;
+            }
+            List<IndexState.FrozenMemtable> frozen =
+                    new ArrayList<>(before.frozen().size() + 1);
+            frozen.add(new IndexState.FrozenMemtable(before.active(), head));
+            frozen.addAll(before.frozen());
+            state = new IndexState(new Memtable(), List.copyOf(frozen), before.tables());
+            wakeMaintenance.run();
+        }
+    }
+
+    /** Ends all waits for room, because nothing will be flushed or compacted any more. */
+    public void stopWaiting() {
+        synchronized (monitor) {
+            stopped = true;
+            monitor.notifyAll();
+        }
+    }
+
+    /** Lets writers wait while too much waits to be flushed or compacted. */
+    public WriteStallController writeStalls() {
+        return room;
+    }
+
+    private boolean hasRoom() {
+        IndexState now = state;
+        return failure != null
+                || stopped
+                || options.readOnly()
+                || (now.frozen().size() < options.memtablesMax()
+                        && (memory == null || now.frozen().isEmpty() || !memory.isExceeded())
+                        && (compactionBlocked || now.tables().version().level(0).size() < levelZeroMax()));
+    }
+
+    /** Bytes of memory that must be flushed eventually. This is about the most disk space that flushing will take. */
+    public long unflushedBytes() {
+        IndexState now = state;
+        long bytes = now.active().memoryBytes();
+        for (IndexState.FrozenMemtable frozen : now.frozen()) {
+            bytes += frozen.memtable().memoryBytes();
+        }
+        return bytes;
+    }
+
+    /** Sets whether compactions fail or have too little disk space. Nobody waits for them then. */
+    void setCompactionBlocked(boolean blocked) {
+        synchronized (monitor) {
+            compactionBlocked = blocked;
+            monitor.notifyAll();
+        }
+    }
+
+    /** Writers wait when level 0 has this many SSTables, because a read must search all of them. */
+    private int levelZeroMax() {
+        return 4 * options.compactionThreshold() + 4;
+    }
+
+    /**
+     * Replaces the current version of the SSTables.
+     *
+     * @param flushed the memtable that the new version contains, or null if none was flushed
+     */
+    void install(IndexVersion version, IndexState.@Nullable FrozenMemtable flushed) {
+        LiveSstables over;
+        synchronized (monitor) {
+            IndexState before = state;
+            over = before.tables();
+            List<IndexState.FrozenMemtable> frozen = new ArrayList<>(before.frozen());
+            if (flushed != null) {
+                frozen.remove(flushed);
+            }
+            state = new IndexState(before.active(), List.copyOf(frozen), sstables.live(version));
+            if (memory != null) {
+                memory.set(unflushedBytes());
+            }
+            monitor.notifyAll();
+        }
+        over.retire();
+    }
+
+    /** Which SSTables are in use. */
+    public SstableRefCounts sstables() {
+        return sstables;
+    }
+
+    /**
+     * Replaces the SSTables by those of a newer version whose new entries were never inserted here.
+     *
+     * @param newest the memtables with all entries that the version lacks, or null to keep the present ones
+     */
+    public void adopt(IndexVersion version, @Nullable IndexState newest) {
+        LiveSstables over;
+        synchronized (monitor) {
+            IndexState before = state;
+            IndexState memtables = newest == null ? before : newest;
+            over = before.tables();
+            state = new IndexState(memtables.active(), memtables.frozen(), sstables.live(version));
+            unreadable = null;
+            if (memory != null) {
+                memory.set(unflushedBytes());
+            }
+        }
+        if (newest != null) {
+            deadRanges.forget();
+        }
+        over.retire();
+    }
+
+    /** Keeps the first failure of the background work. Nothing is written after it. */
+    void fail(Throwable cause) {
+        synchronized (monitor) {
+            if (failure == null) {
+                failure = cause;
+            }
+            monitor.notifyAll();
+        }
+        erasures.stop(cause);
+    }
+
+    @Nullable
+    public Throwable failure() {
+        return failure;
+    }
+
+    /** Records that an SSTable is damaged or of another version. The index must then be rebuilt from the ledger. */
+    void noteDamage(IOException found) {
+        synchronized (monitor) {
+            if (damage == null) {
+                damage = found;
+            }
+            wakeMaintenance.run();
+        }
+    }
+
+    /** The first damage found, or null. */
+    @Nullable
+    public IOException damage() {
+        return damage;
+    }
+
+    /** Makes reads fail because the index is too far behind the ledger, and frees the memory of its memtables. */
+    public void setUnreadable(IndexBehindException reason) {
+        synchronized (monitor) {
+            unreadable = reason;
+            state = new IndexState(new Memtable(), List.of(), state.tables());
+            if (memory != null) {
+                memory.set(unflushedBytes());
+            }
+        }
+    }
+
+    /** Whether reads can be answered. */
+    public boolean isReadable() {
+        return unreadable == null;
+    }
+
+    /** Throws if the index cannot answer reads. */
+    public void checkReadable() throws IndexBehindException {
+        IndexBehindException reason = unreadable;
+        if (reason != null) {
+            throw new IndexBehindException(String.valueOf(reason.getMessage()));
+        }
+    }
+
+    /** The newest entry of a key with a sequence of at most {@code maxSequence}, or null. */
+    @Nullable
+    public IndexHit get(TableName table, byte[] key, long maxSequence) throws IOException {
+        for (; ; ) {
+            IndexState now = state;
+            IndexHit hit = now.active().get(table, key, maxSequence);
+            for (int i = 0; hit == null && i < now.frozen().size(); i++) {
+                hit = now.frozen().get(i).memtable().get(table, key, maxSequence);
+            }
+            if (hit != null) {
+                return hit;
+            }
+            LiveSstables tables = now.tables();
+            if (tables.version().totalBytes() == 0) {
+                return null;
+            }
+            if (!tables.acquire()) {
+                continue;
+            }
+            try {
+                countRead(tables);
+                return getFromTables(tables.version(), table.indexKey(key), maxSequence);
+            } finally {
+                tables.release();
+            }
+        }
+    }
+
+    private void countRead(LiveSstables tables) {
+        if (tables.countRead()) {
+            wake();
+        }
+    }
+
+    private @Nullable IndexHit getFromTables(IndexVersion version, byte[] indexKey, long maxSequence)
+            throws IOException {
+        for (SstableInfo file : version.level(0)) {
+            if (file.covers(indexKey) && file.smallestSequence() <= maxSequence) {
+                IndexHit hit = getFromFile(file, indexKey, maxSequence);
+                if (hit != null) {
+                    return hit;
+                }
+            }
+        }
+        for (int level = 1; level < IndexVersion.LEVELS; level++) {
+            SstableInfo file = version.fileFor(level, indexKey);
+            if (file != null && file.smallestSequence() <= maxSequence) {
+                IndexHit hit = getFromFile(file, indexKey, maxSequence);
+                if (hit != null) {
+                    return hit;
+                }
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Opens an SSTable for reading. The caller closes it.
+     *
+     * @throws CorruptionException if the file is missing, damaged or of another version. The manifest names it, so each
+     *     of these is damage
+     */
+    public SharedSstable acquire(SstableInfo file) throws IOException {
+        try {
+            return cache.acquire(file.fileNumber());
+        } catch (UnsupportedFormatException | NoSuchFileException e) {
+            String reason = e instanceof NoSuchFileException ? "the file is missing" : String.valueOf(e.getMessage());
+            throw new CorruptionException(SstableFormat.fileName(file.fileNumber()), 0, 0, reason, e);
+        }
+    }
+
+    private @Nullable IndexHit getFromFile(SstableInfo file, byte[] indexKey, long maxSequence) throws IOException {
+        try (SharedSstable shared = acquire(file)) {
+            return shared.table().get(indexKey, maxSequence);
+        } catch (CorruptionException | UnsupportedFormatException e) {
+            noteDamage(e);
+            throw e;
+        }
+    }
+
+    /** Whether a table has entries. */
+    public boolean hasEntries(TableName table) throws IOException {
+        try (EntryCursor cursor = cursor(table)) {
+            return cursor.first();
+        }
+    }
+
+    /** The tables that have entries, sorted. */
+    public Set<TableName> tables() throws IOException {
+        for (; ; ) {
+            IndexState now = state;
+            if (!now.tables().acquire()) {
+                continue;
+            }
+            try {
+                Set<TableName> tables = new TreeSet<>(now.active().tables());
+                now.frozen().forEach(frozen -> tables.addAll(frozen.memtable().tables()));
+                for (SstableInfo file : now.tables().version().files()) {
+                    addTables(file, tables);
+                }
+                return tables;
+            } catch (CorruptionException | UnsupportedFormatException e) {
+                noteDamage(e);
+                throw e;
+            } finally {
+                now.tables().release();
+            }
+        }
+    }
+
+    /** Adds the tables of one file, seeking from table to table. */
+    private void addTables(SstableInfo file, Set<TableName> tables) throws IOException {
+        try (SharedSstable shared = acquire(file);
+                EntryCursor cursor = shared.table().cursor()) {
+            boolean there = cursor.first();
+            while (there) {
+                TableName table = TableName.ofIndexKey(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength());
+                tables.add(table);
+                there = cursor.seek(table.indexKeyBehindAll(), Long.MAX_VALUE);
+            }
+        }
+    }
+
+    /**
+     * A cursor over all entries of a table, including all revisions. Its keys do not contain the table. The caller
+     * closes it.
+     */
+    public EntryCursor cursor(TableName table) throws IOException {
+        for (; ; ) {
+            IndexState now = state;
+            if (!now.tables().acquire()) {
+                continue;
+            }
+            List<SharedSstable> opened = new ArrayList<>();
+            boolean done = false;
+            try {
+                countRead(now.tables());
+                EntryCursor cursor = cursor(table, now, opened);
+                done = true;
+                return cursor;
+            } catch (CorruptionException | UnsupportedFormatException e) {
+                noteDamage(e);
+                throw e;
+            } finally {
+                if (!done) {
+                    opened.forEach(SharedSstable::close);
+                    now.tables().release();
+                }
+            }
+        }
+    }
+
+    private EntryCursor cursor(TableName table, IndexState now, List<SharedSstable> opened) throws IOException {
+        List<EntryCursor> cursors = new ArrayList<>();
+        cursors.add(now.active().cursor(table));
+        for (IndexState.FrozenMemtable frozen : now.frozen()) {
+            cursors.add(frozen.memtable().cursor(table));
+        }
+        byte[] first = table.indexKey(new byte[0]);
+        byte[] end = table.indexKeyBehindAll();
+        for (int level = 0; level < IndexVersion.LEVELS; level++) {
+            List<SstableInfo> files = now.tables().version().overlapping(level, first, end);
+            if (level > 0 && files.size() > 1) {
+                cursors.add(new LevelCursor(table, files, this::acquire));
+                continue;
+            }
+            for (SstableInfo file : files) {
+                SharedSstable shared = acquire(file);
+                opened.add(shared);
+                cursors.add(shared.table().cursor(table));
+            }
+        }
+        Runnable release = () -> {
+            opened.forEach(SharedSstable::close);
+            now.tables().release();
+        };
+        return new PinnedCursor(new MergingCursor(cursors), release, this::noteDamage);
+    }
+
+    /** The cache of SSTable pages. */
+    public PageCache pages() {
+        return cache.pages();
+    }
+
+    /** Closes the SSTables. Those in use are closed by their last reader. No file is deleted any more. */
+    @Override
+    public void close() {
+        sstables.close();
+        if (memory != null) {
+            memory.end();
+        }
+        erasures.stop(new IOException("the database was closed"));
+        cache.close();
+    }
+}

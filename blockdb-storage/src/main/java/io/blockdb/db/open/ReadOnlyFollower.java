@@ -1,0 +1,207 @@
+package io.blockdb.db.open;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.UnsupportedFormatException;
+import io.blockdb.db.IndexBehindException;
+import io.blockdb.db.Options;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.IndexState;
+import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.index.StoredIndex;
+import io.blockdb.db.state.LedgerState;
+import io.blockdb.io.FileSystem;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.manifest.IndexVersion;
+import io.blockdb.manifest.Manifest;
+import io.blockdb.memtable.Memtable;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves a read-only database to the present, while another process writes to it.
+ *
+ * <ol>
+ * <li>If there is a newer manifest, open its SSTables, so that they can be read even after the writer has deleted them.
+ * <li>Find the new end of the ledger. The ledger has everything that these SSTables refer to, because it is read later.
+ * <li>Add the new blocks to the memtable. If the writer has flushed, fill a new memtable instead, with the blocks that
+ *   its SSTables lack. So the memory is bounded by what the writer has not flushed.
+ * <li>Publish. Until then readers see nothing of it. Snapshots see the same entries as before, and open cursors keep
+ *   their memtables and SSTables.
+ * </ol>
+ *
+ * <p>After a failure the next call continues.
+ *
+ * <p>Threading: any thread, while others read.
+ */
+final class ReadOnlyFollower implements LedgerState.Refresher {
+    private final Supplier<LsmIndex> emptyIndexes;
+    private final DataDirectory directory;
+    private final Options options;
+    private final LedgerState state;
+    private final LsmIndex index;
+    private final Ledger ledger;
+
+    /** The end of the blocks in the index, or null if there are none. */
+    private @Nullable LedgerPoint indexed;
+
+    /**
+     * @param options fitted to the heap
+     * @param indexed the end of the blocks in the index, or null if there are none
+     */
+    ReadOnlyFollower(
+            Supplier<LsmIndex> emptyIndexes,
+            DataDirectory directory,
+            Options options,
+            LedgerState state,
+            @Nullable LedgerPoint indexed) {
+        this.emptyIndexes = emptyIndexes;
+        this.directory = directory;
+        this.options = options;
+        this.state = state;
+        this.index = state.index();
+        this.ledger = state.ledger();
+        this.indexed = indexed;
+    }
+
+    @Override
+    public synchronized boolean refresh() throws IOException {
+        if (!state.isWhole()) {
+            return false;
+        }
+        try {
+            for (IndexVersion next = newerVersion(); ; ) {
+                try {
+                    return follow(next);
+                } catch (IndexBehindException e) {
+                    // The writer may have flushed meanwhile. Then less is missing.
+                    IndexVersion newer = newerVersion();
+                    if (newer == null || (next != null && newer.number() == next.number())) {
+                        throw e;
+                    }
+                    next = newer;
+                }
+            }
+        } finally {
+            index.sstables().unpinUnused();
+        }
+    }
+
+    private boolean follow(@Nullable IndexVersion next) throws IOException {
+        LedgerPoint head = ledger.refresh(later(ledger.head(), next == null ? null : next.reached()));
+        if (head == null) {
+            return false;
+        }
+        boolean wasReadable = index.isReadable();
+        if (next != null) {
+            adopt(next, head);
+        }
+        index.checkReadable();
+        indexed = insert(index, begin(indexed), head);
+        boolean isNew = head.blocks() > state.published().blocks();
+        if (wasReadable && !isNew) {
+            return false;
+        }
+        int level = SystemTableLoader.checkLevel(ledger, index);
+        SystemTableLoader.loadTables(ledger, index, state.catalog());
+        state.publishFollowed(head, level);
+        return isNew;
+    }
+
+    private static LedgerPoint begin(@Nullable LedgerPoint point) {
+        return point == null ? Ledger.GENESIS : point;
+    }
+
+    private static @Nullable LedgerPoint later(@Nullable LedgerPoint one, @Nullable LedgerPoint other) {
+        return other == null || (one != null && one.blocks() >= other.blocks()) ? one : other;
+    }
+
+    /** The version in the manifest, with its SSTables open. Null if there is no newer one that can be used. */
+    private @Nullable IndexVersion newerVersion() throws IOException {
+        FileSystem fileSystem = options.environment().fileSystem();
+        long number = index.state().tables().version().number();
+        while (isNewer(fileSystem, number)) {
+            IndexVersion version =
+                    StoredIndex.readBesideWriter(fileSystem, directory).version();
+            if (version.number() <= number || index.sstables().isAnother(version)) {
+                return null;
+            }
+            if (index.sstables().pin(version)) {
+                return version;
+            }
+        }
+        return null;
+    }
+
+    /** Whether the manifest has a newer version. Does not look at the SSTables, of which there may be thousands. */
+    private boolean isNewer(FileSystem fileSystem, long number) throws IOException {
+        try {
+            IndexVersion version = Manifest.read(fileSystem, directory.index());
+            return version != null && version.number() > number;
+        } catch (CorruptionException | UnsupportedFormatException e) {
+            return false;
+        }
+    }
+
+    private void adopt(IndexVersion next, LedgerPoint head) throws IOException {
+        LedgerPoint reached = begin(next.reached());
+        LedgerPoint before = begin(index.state().tables().version().reached());
+        boolean flushed = !Objects.equals(reached, before) || !index.isReadable();
+        if (flushed) {
+            try (LsmIndex fresh = emptyIndexes.get()) {
+                LedgerPoint end = insert(fresh, reached, head);
+                IndexState newest = fresh.state();
+                index.adopt(next, newest);
+                indexed = end;
+                addErasures(newest.active());
+                for (IndexState.FrozenMemtable frozen : newest.frozen()) {
+                    addErasures(frozen.memtable());
+                }
+            }
+        } else {
+            index.adopt(next, null);
+        }
+        index.erasures().begin(next.erasuresDoneThrough());
+        SystemTableLoader.loadErasures(index, next);
+    }
+
+    private void addErasures(Memtable memtable) throws IOException {
+        try (EntryCursor cursor = memtable.cursor(SystemTables.ERASURES)) {
+            for (boolean there = cursor.first(); there; there = cursor.next()) {
+                index.erasures()
+                        .applied(
+                                cursor.sequence(),
+                                SystemTables.erasedSequence(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength()));
+            }
+        }
+    }
+
+    /**
+     * Inserts the blocks between two points.
+     *
+     * @return the second point
+     * @throws IndexBehindException if they do not fit into the memory
+     */
+    private LedgerPoint insert(LsmIndex into, LedgerPoint from, LedgerPoint to) throws IOException {
+        LedgerPoint end = from;
+        try (LedgerReplay replay = new LedgerReplay(
+                ledger.blocksFrom(from), to.blocks() - from.blocks(), LedgerReplay.partBytes(options))) {
+            for (LedgerReplay.Part part; (part = replay.next()) != null; ) {
+                if (into.state().frozen().size() >= LsmIndex.READ_ONLY_MEMTABLES_MAX) {
+                    throw LedgerReplay.behind(directory);
+                }
+                part.insertInto(into);
+                end = part.end();
+                into.blockInserted(end);
+                if (into == index) {
+                    indexed = end;
+                }
+            }
+        }
+        return end;
+    }
+}

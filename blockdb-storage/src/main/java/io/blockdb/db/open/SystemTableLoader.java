@@ -1,0 +1,72 @@
+package io.blockdb.db.open;
+
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.IndexHit;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.index.LsmIndex;
+import io.blockdb.db.rules.LevelTable;
+import io.blockdb.db.rules.TableCatalog;
+import io.blockdb.db.rules.TablesTable;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.manifest.IndexVersion;
+import java.io.IOException;
+import java.util.Arrays;
+
+/** Reads what an open database keeps in memory of its system tables: the level, the tables and the erasures. */
+final class SystemTableLoader {
+    private SystemTableLoader() {}
+
+    /** Reads the level of the rules and checks that this version knows it. */
+    static int checkLevel(Ledger ledger, LsmIndex index) throws IOException {
+        IndexHit format = index.get(SystemTables.FORMAT, LevelTable.KEY, Long.MAX_VALUE);
+        return LevelTable.requireKnown(
+                format == null
+                        ? LevelTable.FIRST
+                        : LevelTable.parse(IndexValue.decode(format).read(ledger)));
+    }
+
+    static void loadTables(Ledger ledger, LsmIndex index, TableCatalog catalog) throws IOException {
+        TableName tables = SystemTables.TABLES;
+        try (EntryCursor cursor = index.cursor(tables)) {
+            byte[] last = new byte[0];
+            for (boolean there = cursor.first(); there; there = cursor.next()) {
+                byte[] key = Arrays.copyOfRange(
+                        cursor.keyArray(), cursor.keyOffset(), cursor.keyOffset() + cursor.keyLength());
+                if (!Arrays.equals(key, last)) {
+                    IndexValue value =
+                            IndexValue.decode(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength());
+                    catalog.put(TablesTable.parse(key, value.read(ledger)));
+                    last = key;
+                }
+            }
+        }
+    }
+
+    /**
+     * Registers the erasures in the SSTables that the manifest does not record as carried out. The replay has already
+     * registered those after the SSTables.
+     */
+    static void loadErasures(LsmIndex index, IndexVersion version) throws IOException {
+        LedgerPoint reached = version.reached();
+        if (!index.isReadable()) {
+            return;
+        }
+        if (reached == null || version.erasuresDoneThrough() >= reached.entries()) {
+            if (index.hasEntries(SystemTables.ERASURES)) {
+                index.erasures().known();
+            }
+            return;
+        }
+        try (EntryCursor cursor = index.cursor(SystemTables.ERASURES)) {
+            for (boolean there = cursor.first(); there; there = cursor.next()) {
+                index.erasures()
+                        .applied(
+                                cursor.sequence(),
+                                SystemTables.erasedSequence(cursor.keyArray(), cursor.keyOffset(), cursor.keyLength()));
+            }
+        }
+    }
+}

@@ -1,0 +1,402 @@
+package io.blockdb.db.rules;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.EntryCursor;
+import io.blockdb.base.IndexHit;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.base.TableName;
+import io.blockdb.db.Batch;
+import io.blockdb.db.Operation;
+import io.blockdb.db.Planned;
+import io.blockdb.db.RefusedException;
+import io.blockdb.db.format.SystemTables;
+import io.blockdb.db.index.AbsentKeyFilter;
+import io.blockdb.db.index.IndexValue;
+import io.blockdb.db.index.LastBlockCache;
+import io.blockdb.db.index.LsmIndex;
+import io.blockdb.ledger.Ledger;
+import io.blockdb.ledger.LedgerBlock;
+import io.blockdb.ledger.StoredValue;
+import io.blockdb.ledger.ValueLocation;
+import io.blockdb.proof.EntryLeaf;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The existing entries while a batch is decided: those of all blocks so far, and the planned entries of the new block.
+ * The entries of a batch are added when the whole batch is accepted.
+ *
+ * <p>Threading: the committer only.
+ */
+public final class DecisionView {
+    /** Initial capacity. Most proposals write one key. */
+    private static final int ENTRIES_USUAL = 2;
+
+    private final LsmIndex index;
+    private final @Nullable Ledger ledger;
+    private final LastBlockCache lastBlock;
+    /** Sequence of the first entry of the new block. */
+    private final long firstSequence;
+
+    private final List<Planned> planned = new ArrayList<>(ENTRIES_USUAL);
+    /** For each planned entry, the author of its batch. */
+    private byte[][] authors = new byte[ENTRIES_USUAL][];
+    /** For each planned entry, the index of the first entry of its batch. */
+    private int[] batchStarts = new int[ENTRIES_USUAL];
+
+    /** For each key, the index of its newest planned entry. Covers the first {@link #mapped} planned entries. */
+    private @Nullable Map<TableKey, Integer> newest;
+
+    private int mapped;
+
+    /**
+     * @param ledger null if the ledger has no block
+     * @param lastBlock reads single entries; shared by successive proposals
+     */
+    public DecisionView(LsmIndex index, @Nullable Ledger ledger, LastBlockCache lastBlock, long firstSequence) {
+        this.index = index;
+        this.ledger = ledger;
+        this.lastBlock = lastBlock;
+        this.firstSequence = firstSequence;
+    }
+
+    /** A key of a table, for use in maps. */
+    record TableKey(TableName table, byte[] key) {
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof TableKey that && table.equals(that.table) && Arrays.equals(key, that.key);
+        }
+
+        @Override
+        public int hashCode() {
+            return 31 * table.hashCode() + Arrays.hashCode(key);
+        }
+    }
+
+    /** The newest entry of a key. It is either planned or in the index. */
+    record CurrentEntry(
+            long sequence,
+            @Nullable Planned planned,
+            @Nullable IndexValue indexed) {
+        boolean hides(long timeMicros) {
+            return planned != null ? planned.hides(timeMicros) : indexed != null && indexed.hides(timeMicros);
+        }
+
+        boolean isSalted() {
+            return planned != null ? planned.salt().length > 0 : indexed != null && indexed.isSalted();
+        }
+    }
+
+    /** The content of an entry. The value is null if it was erased or not requested. */
+    record Entry(int kind, TableName table, byte[] key, int saltLength, boolean erased, byte @Nullable [] value) {
+        /** Whether the entry is the given put or delete. An erased value counts as equal. */
+        boolean matches(int otherKind, TableName otherTable, byte[] otherKey, byte[] otherValue) {
+            return kind == otherKind
+                    && table.equals(otherTable)
+                    && Arrays.equals(key, otherKey)
+                    && (erased || Arrays.equals(value, otherValue));
+        }
+    }
+
+    public long firstSequence() {
+        return firstSequence;
+    }
+
+    public List<Planned> planned() {
+        return planned;
+    }
+
+    /** The height of the new block. */
+    long height() {
+        LedgerPoint head = ledger == null ? null : ledger.head();
+        return head == null ? 0 : head.blocks();
+    }
+
+    /** The sequence that the next accepted entry gets. */
+    long nextSequence() {
+        return firstSequence + planned.size();
+    }
+
+    /** @throws RefusedException if the sequences of more entries would be too large */
+    void checkRoom(int entries) {
+        long next = nextSequence();
+        if (next > EntryLeaf.NUMBER_MAX + 1 - entries) {
+            throw new RefusedException(
+                    RefusedException.Reason.INVALID,
+                    List.of(),
+                    "the ledger is full: it holds " + next + " entries, and " + entries + " more would be over 2^53");
+        }
+    }
+
+    /** The author of a planned entry. */
+    public byte[] author(int number) {
+        return authors[number];
+    }
+
+    /** Whether the next planned entry belongs to the same batch. */
+    public boolean isJoined(int number) {
+        return number + 1 < planned.size() && batchStarts[number + 1] == batchStarts[number];
+    }
+
+    /** Adds the entries of an accepted batch. Returns the index of the first one in the block. */
+    int accept(byte[] author, List<Planned> entries) {
+        int start = planned.size();
+        int end = start + entries.size();
+        if (end > batchStarts.length) {
+            batchStarts = Arrays.copyOf(batchStarts, Math.max(end, 2 * batchStarts.length));
+            authors = Arrays.copyOf(authors, batchStarts.length);
+        }
+        Arrays.fill(batchStarts, start, end, start);
+        Arrays.fill(authors, start, end, author);
+        planned.addAll(entries);
+        return start;
+    }
+
+    /** The newest entry of a key, or null if the key has none. */
+    @Nullable
+    CurrentEntry current(TableName table, byte[] key) throws IOException {
+        CurrentEntry inBlock = currentPlanned(table, key);
+        if (inBlock != null) {
+            return inBlock;
+        }
+        IndexHit hit = index.get(table, key, Long.MAX_VALUE);
+        return hit == null ? null : new CurrentEntry(hit.sequence(), null, IndexValue.decode(hit));
+    }
+
+    /** The newest planned entry of a key, or null. */
+    @Nullable
+    CurrentEntry currentPlanned(TableName table, byte[] key) {
+        Integer number = planned.isEmpty() ? null : newestPlanned().get(new TableKey(table, key));
+        return number == null ? null : new CurrentEntry(firstSequence + number, planned.get(number), null);
+    }
+
+    /** The numbers of the puts to a table whose keys are certainly not in the index. */
+    BitSet notIndexed(TableName table, List<Operation> operations) {
+        int[] puts = IntStream.range(0, operations.size())
+                .filter(i -> operations.get(i) instanceof Operation.Put put
+                        && put.table().equals(table))
+                .toArray();
+        BitSet absent = new BitSet(operations.size());
+        for (int from = 0; from < puts.length; from += AbsentKeyFilter.KEYS_MAX) {
+            byte[][] keys = new byte[Math.min(AbsentKeyFilter.KEYS_MAX, puts.length - from)][];
+            for (int i = 0; i < keys.length; i++) {
+                keys[i] = ((Operation.Put) operations.get(puts[from + i])).key();
+            }
+            boolean[] possible = AbsentKeyFilter.mayHave(index, table, keys);
+            for (int i = 0; i < keys.length; i++) {
+                absent.set(puts[from + i], !possible[i]);
+            }
+        }
+        return absent;
+    }
+
+    /** The entries of a table in the index, without the planned ones. The caller closes the cursor. */
+    EntryCursor indexed(TableName table) throws IOException {
+        return index.cursor(table);
+    }
+
+    /** Built on demand, because a proposal with a single batch needs no map. */
+    private Map<TableKey, Integer> newestPlanned() {
+        Map<TableKey, Integer> map = newest;
+        if (map == null) {
+            map = new HashMap<>();
+            newest = map;
+        }
+        for (; mapped < planned.size(); mapped++) {
+            Planned entry = planned.get(mapped);
+            map.put(new TableKey(entry.table(), entry.key()), mapped);
+        }
+        return map;
+    }
+
+    /** The value of any entry of a system table, or null if the table is empty. */
+    byte @Nullable [] anyValue(TableName table) throws IOException {
+        for (Planned entry : planned) {
+            if (entry.table().equals(table)) {
+                return entry.value();
+            }
+        }
+        try (EntryCursor cursor = index.cursor(table)) {
+            return cursor.first()
+                    ? value(IndexValue.decode(cursor.valueArray(), cursor.valueOffset(), cursor.valueLength()))
+                    : null;
+        }
+    }
+
+    /** Whether a table has entries. */
+    boolean hasEntries(TableName table) throws IOException {
+        for (Planned entry : planned) {
+            if (entry.table().equals(table)) {
+                return true;
+            }
+        }
+        return index.hasEntries(table);
+    }
+
+    /** Sequence of the entry that erased the value of another entry, or -1. */
+    long erasedBy(CurrentEntry current) throws IOException {
+        return current.isSalted() ? erasedBy(current.sequence()) : -1;
+    }
+
+    private long erasedBy(long sequence) throws IOException {
+        CurrentEntry erasure = current(SystemTables.ERASURES, SystemTables.erasureKey(sequence));
+        return erasure == null ? -1 : erasure.sequence();
+    }
+
+    /** Whether an entry, which must not be erased, has the given value. */
+    boolean valueEquals(CurrentEntry current, byte[] value) throws IOException {
+        if (current.planned() != null) {
+            return Arrays.equals(current.planned().value(), value);
+        }
+        IndexValue indexed = current.indexed();
+        if (indexed == null || indexed.valueLength() != value.length) {
+            return false;
+        }
+        ValueLocation place = indexed.place();
+        if (place == null) {
+            return indexed.inlineValueEquals(value);
+        }
+        StoredValue stored = requireLedger().value(place);
+        return !stored.isErased() && Arrays.equals(stored.value(), value);
+    }
+
+    /** The keys of a table that begin with a prefix, including deleted ones. */
+    Set<TableKey> keys(TableName table, byte[] prefix) throws IOException {
+        Set<TableKey> keys = new LinkedHashSet<>();
+        try (EntryCursor cursor = index.cursor(table)) {
+            boolean there = prefix.length == 0 ? cursor.first() : cursor.seek(prefix, Long.MAX_VALUE);
+            for (; there; there = cursor.next()) {
+                int offset = cursor.keyOffset();
+                byte[] key = Arrays.copyOfRange(cursor.keyArray(), offset, offset + cursor.keyLength());
+                if (!startsWith(key, prefix)) {
+                    break;
+                }
+                keys.add(new TableKey(table, key));
+            }
+        }
+        for (Planned entry : planned) {
+            if (entry.table().equals(table) && startsWith(entry.key(), prefix)) {
+                keys.add(new TableKey(table, entry.key()));
+            }
+        }
+        return keys;
+    }
+
+    private static boolean startsWith(byte[] key, byte[] prefix) {
+        return key.length >= prefix.length && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
+    }
+
+    /** The value of an entry without a salt. Such a value cannot be erased. */
+    byte[] value(CurrentEntry current) throws IOException {
+        Planned entry = current.planned();
+        IndexValue indexed = current.indexed();
+        if (entry != null) {
+            return entry.value();
+        }
+        if (indexed == null) {
+            throw new IllegalStateException("an entry that is neither planned nor indexed");
+        }
+        return value(indexed);
+    }
+
+    /** The value of an entry with its salt. */
+    StoredValue stored(CurrentEntry current) throws IOException {
+        Planned entry = current.planned();
+        if (entry != null) {
+            return new StoredValue(entry.value(), entry.salt());
+        }
+        ValueLocation place =
+                current.indexed() == null ? null : current.indexed().place();
+        return place == null
+                ? new StoredValue(value(current), Batch.NO_SALT)
+                : requireLedger().value(place);
+    }
+
+    private byte[] value(IndexValue indexed) throws IOException {
+        ValueLocation place = indexed.place();
+        return place == null
+                ? indexed.inlineValue()
+                : requireLedger().value(place).value();
+    }
+
+    /** The entry with a sequence, without its value; null if there is none. */
+    @Nullable
+    Entry entryAt(long sequence) throws IOException {
+        if (sequence < 0 || sequence >= firstSequence + planned.size()) {
+            return null;
+        }
+        return sequence >= firstSequence
+                ? plannedEntry(planned.get((int) (sequence - firstSequence)), sequence)
+                : stored(lastBlock.of(sequence), sequence, false);
+    }
+
+    /** The time of the block of an entry that is not planned. */
+    long timeOf(long sequence) throws IOException {
+        return lastBlock.of(sequence).header().timestamp();
+    }
+
+    private Entry plannedEntry(Planned entry, long sequence) throws IOException {
+        boolean erased = entry.salt().length > 0 && erasedBy(sequence) >= 0;
+        return new Entry(entry.kind(), entry.table(), entry.key(), entry.salt().length, erased, entry.value());
+    }
+
+    private Entry stored(LedgerBlock block, long sequence, boolean withValue) throws IOException {
+        int number = (int) (sequence - block.header().firstSequence());
+        EntryLeaf leaf = block.leaf(number);
+        boolean erased = leaf.saltLength() > 0 && erasedBy(sequence) >= 0;
+        StoredValue value = erased || !withValue ? StoredValue.ERASED : block.value(number);
+        return new Entry(
+                leaf.kind(),
+                leaf.table(),
+                leaf.key(),
+                leaf.saltLength(),
+                erased,
+                value.isErased() ? null : value.value());
+    }
+
+    /** The entries of a batch, and the sequence of the first one. */
+    record StoredBatch(long firstSequence, List<Entry> entries) {}
+
+    /** The batch that contains the entry with a sequence. The flags of the entries tell where a batch ends. */
+    StoredBatch batchOf(long sequence) throws IOException {
+        List<Entry> entries = new ArrayList<>();
+        if (sequence >= firstSequence) {
+            int start = batchStarts[(int) (sequence - firstSequence)];
+            for (int i = start; i < planned.size() && batchStarts[i] == start; i++) {
+                entries.add(plannedEntry(planned.get(i), firstSequence + i));
+            }
+            return new StoredBatch(firstSequence + start, entries);
+        }
+        LedgerBlock block = requireLedger().blockOfSequence(sequence);
+        long blockStart = block.header().firstSequence();
+        int number = (int) (sequence - blockStart);
+        int start = number;
+        while (start > 0 && block.leaf(start - 1).joined()) {
+            start--;
+        }
+        int end = number;
+        while (block.leaf(end).joined()) {
+            end++;
+        }
+        for (int i = start; i <= end; i++) {
+            entries.add(stored(block, blockStart + i, true));
+        }
+        return new StoredBatch(blockStart + start, entries);
+    }
+
+    private Ledger requireLedger() throws CorruptionException {
+        if (ledger == null) {
+            throw new CorruptionException("ledger/", 0, 0, "an entry was requested from a ledger that has no block");
+        }
+        return ledger;
+    }
+}

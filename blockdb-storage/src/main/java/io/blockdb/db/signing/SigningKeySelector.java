@@ -1,0 +1,211 @@
+package io.blockdb.db.signing;
+
+import io.blockdb.base.Hash;
+import io.blockdb.db.CannotSignException;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.KeyHolder;
+import io.blockdb.proof.Origin;
+import io.blockdb.proof.SigningKey;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the key that signs. A key must be active, allowed to sign, and available. The configured signer or file
+ * is preferred, then the oldest key; there is a second key only during a rotation. If there is no key, the exception
+ * explains the problem and the remedies. No signer is called here: what {@link KeyFiles#learn} has found counts.
+ */
+final class SigningKeySelector {
+    private static final String WHEN_LOST =
+            " If it is lost for good, 'key rotate --lost' adds a new one, which verifiers must be given.";
+
+    private SigningKeySelector() {}
+
+    /**
+     * A key that signs.
+     *
+     * @param key the key in the ledger
+     * @param holder has its private key
+     */
+    record SelectedKey(LedgerKey key, KeyHolder holder) {
+        Checkpoint sign(long blocks, Hash root) throws IOException {
+            return Checkpoint.sign(key.key(), blocks, root, holder);
+        }
+    }
+
+    /**
+     * Chooses the key for a checkpoint.
+     *
+     * @param newest the newest signed checkpoint, or null
+     * @throws CannotSignException if no key can sign
+     */
+    static SelectedKey choose(KeyFiles files, LedgerKeys keys, @Nullable Checkpoint newest) throws IOException {
+        return choose(files, keys, size(newest));
+    }
+
+    private static SelectedKey choose(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
+        ExternalSigner signer = files.signer();
+        SelectedKey given = signer == null ? given(files, keys) : ofSigner(signer, keys);
+        return given != null && keys.maySign(given.key(), signedSize) ? given : fromDirectory(files, keys, signedSize);
+    }
+
+    /**
+     * Why the private key of this node cannot be used, or null. A member that waits for its key to be added or to be
+     * covered by a checkpoint has no such problem.
+     */
+    static @Nullable String problem(KeyFiles files, LedgerKeys keys) {
+        try {
+            if (files.signers().stream().anyMatch(ExternalSigner::isUnknown)) {
+                return null;
+            }
+            if (!keys.active().isEmpty() || (files.signer() != null && waitsInVain(files.signer(), keys))) {
+                SelectedKey unused = choose(files, keys, Long.MAX_VALUE);
+            }
+            return null;
+        } catch (CannotSignException e) {
+            return e.getMessage();
+        } catch (IOException e) {
+            return "the signing key cannot be read: " + e.getMessage()
+                    + (e instanceof AccessDeniedException ? ": permission denied" : "")
+                    + ". The user who runs BlockDB must be able to read this file";
+        }
+    }
+
+    /** Whether a member without a key cannot add the signer's. */
+    private static boolean waitsInVain(ExternalSigner signer, LedgerKeys keys) {
+        return signer.failure() != null || keys.all().stream().anyMatch(key -> signer.has(key.key()));
+    }
+
+    private static long size(@Nullable Checkpoint newest) {
+        return newest == null ? 0 : newest.treeSize();
+    }
+
+    /**
+     * Chooses the old key during a rotation. The configured file may already contain the new key, which does not sign
+     * yet.
+     *
+     * @throws CannotSignException if no key can sign
+     */
+    static SelectedKey chooseOlder(KeyFiles files, LedgerKeys keys, @Nullable Checkpoint newest) throws IOException {
+        if (files.signer() != null) {
+            return fromDirectory(files, keys, size(newest));
+        }
+        SigningKey given = files.readGiven();
+        boolean isNew =
+                given != null && keys.find(given.verifierKey(keys.origin()).keyId()) == null;
+        return isNew ? fromDirectory(files, keys, size(newest)) : choose(files, keys, newest);
+    }
+
+    private static SelectedKey fromDirectory(KeyFiles files, LedgerKeys keys, long signedSize) throws IOException {
+        List<String> problems = new ArrayList<>();
+        List<LedgerKey> active = keys.active();
+        for (LedgerKey key : active) {
+            String keyId = key.key().keyId();
+            if (!keys.maySign(key, signedSize)) {
+                problems.add("key " + keyId + " may sign only after a checkpoint signed by an older key covers block "
+                        + key.height() + ", which added it");
+            } else if (!files.has(keyId)) {
+                SelectedKey elsewhere = elsewhere(files, key);
+                if (elsewhere != null) {
+                    return elsewhere;
+                }
+                problems.add(files.path(keyId) + " is missing: restore it from a backup, or configure its file as"
+                        + " signing key. If it is outside the process, configure its signer");
+            } else {
+                try {
+                    return new SelectedKey(key, files.read(keyId, keys.origin()));
+                } catch (CannotSignException e) {
+                    problems.add(String.valueOf(e.getMessage()));
+                }
+            }
+        }
+        files.requireSignersWorking();
+        if (active.isEmpty() && keys.all().stream().anyMatch(LedgerKey::active)) {
+            throw new CannotSignException(
+                    "this member has no key in the ledger yet: it adds one as soon as the cluster takes writes");
+        }
+        if (active.isEmpty()) {
+            throw new CannotSignException(
+                    "every key of this ledger is retired; 'key rotate --lost' adds a new one, which verifiers must be"
+                            + " given");
+        }
+        throw new CannotSignException(
+                "no key can sign for this ledger: " + String.join("; ", problems) + "." + WHEN_LOST);
+    }
+
+    /** A key that is not in the directory, with the signer or the configured file that has it. Null if none has. */
+    private static @Nullable SelectedKey elsewhere(KeyFiles files, LedgerKey key) throws IOException {
+        ExternalSigner outside = files.outsideWith(key.key());
+        if (outside != null) {
+            outside.requireWorking();
+            return new SelectedKey(key, outside);
+        }
+        SigningKey given = files.isGiven(key.key()) ? files.readGiven() : null;
+        return given == null ? null : new SelectedKey(key, given);
+    }
+
+    /**
+     * The oldest active key of this node that the signer has.
+     *
+     * @throws CannotSignException if there is none, or the signer does not work
+     */
+    private static SelectedKey ofSigner(ExternalSigner signer, LedgerKeys keys) throws CannotSignException {
+        signer.requireWorking();
+        for (LedgerKey key : keys.active()) {
+            if (signer.has(key.key())) {
+                return new SelectedKey(key, signer);
+            }
+        }
+        for (LedgerKey key : keys.all()) {
+            if (signer.has(key.key())) {
+                throw taken(signer, key);
+            }
+        }
+        throw new CannotSignException("the signer " + signer + " has no key of this ledger; active are "
+                + ids(keys.active()) + ". 'key rotate' adds its key.");
+    }
+
+    /** Says why the signer's key, which the ledger has already, cannot become a key of this node. */
+    static CannotSignException taken(ExternalSigner signer, LedgerKey key) {
+        String which = "key " + key.key().keyId() + " of the signer " + signer;
+        return new CannotSignException(
+                key.active()
+                        ? which + " belongs to member " + key.node() + "; give each member a key of its own"
+                        : which + " was retired by block " + key.retiredAtHeight()
+                                + " and no longer signs; configure the current key, or give the signer a new one");
+    }
+
+    /**
+     * The key in the configured file, or null if none is configured.
+     *
+     * @throws CannotSignException if the file contains no key, or not an active key of this ledger
+     */
+    private static @Nullable SelectedKey given(KeyFiles files, LedgerKeys keys) throws IOException {
+        Path file = files.given();
+        SigningKey secret = files.readGiven();
+        if (file == null || secret == null) {
+            return null;
+        }
+        Origin origin = keys.origin();
+        String keyId = secret.verifierKey(origin).keyId();
+        LedgerKey key = keys.find(keyId);
+        if (key == null) {
+            throw new CannotSignException(
+                    "the signing key " + file + " does not belong to this ledger: its id would be " + keyId
+                            + ", active are " + ids(keys.active()) + ". 'key rotate' adds it.");
+        }
+        if (!key.active()) {
+            throw new CannotSignException("the signing key " + file + " was retired by block " + key.retiredAtHeight()
+                    + " and no longer signs; active are " + ids(keys.active()));
+        }
+        return new SelectedKey(key, secret);
+    }
+
+    private static List<String> ids(List<LedgerKey> keys) {
+        return keys.stream().map(key -> key.key().keyId()).toList();
+    }
+}

@@ -1,0 +1,315 @@
+package io.blockdb.db.signing;
+
+import io.blockdb.base.CorruptionException;
+import io.blockdb.base.Hash;
+import io.blockdb.base.LedgerPoint;
+import io.blockdb.db.CannotSignException;
+import io.blockdb.db.CheckpointPendingException;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.Options;
+import io.blockdb.db.Replication;
+import io.blockdb.db.format.DataDirectory;
+import io.blockdb.db.index.OpenLedger;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateConfirmation;
+import io.blockdb.proof.VerifierKey;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The signing part of an open database: signs checkpoints when they are due, and creates receipts.
+ *
+ * <p>Threading: any thread.
+ */
+public final class SigningService {
+    private static final Logger LOG = LoggerFactory.getLogger(SigningService.class);
+
+    /** The most bytes that closing the database reads back. It takes some tenths of a second. */
+    static final long CLOSE_BYTES_MAX = 64 << 20;
+
+    /** If the background thread signs, a receipt waits for at most this many bytes to be read back. */
+    public static final long WAIT_BYTES_MAX = 64 << 20;
+
+    private final OpenLedger open;
+    private final Options options;
+    /** Null if the database is written through its engine only. Such a database signs nothing. */
+    private final @Nullable Replication replication;
+
+    private final Checkpointer checkpointer;
+    private final ReceiptFactory receipts;
+    private final KeyRotator rotator;
+    private final @Nullable CheckpointScheduler interval;
+
+    public SigningService(
+            DataDirectory directory,
+            Options options,
+            OpenLedger open,
+            SystemTableWriter writes,
+            @Nullable Replication replication) {
+        this.open = open;
+        this.options = options;
+        this.replication = replication;
+        this.checkpointer = new Checkpointer(open, options, directory, replication);
+        this.receipts = new ReceiptFactory(open);
+        this.rotator = new KeyRotator(open, writes, checkpointer, receipts, options);
+        this.interval = replication != null && !options.readOnly() && options.checkpointIntervalMillis() > 0
+                ? new CheckpointScheduler(checkpointer, options.checkpointIntervalMillis())
+                : null;
+        checkpointer.files().signers().forEach(signer -> signer.watch(this::onSignerRecovered));
+    }
+
+    /** Signs what the outage has left unsigned, without waiting for the next interval. */
+    private void onSignerRecovered() {
+        if (interval != null) {
+            interval.wake();
+        }
+    }
+
+    /** As {@code BlockDb.checkpoint}. */
+    public Checkpoint checkpoint() throws IOException {
+        if (!options.readOnly()) {
+            requireReplication();
+            return checkpointer.checkpoint();
+        }
+        Checkpointer.SignedCheckpoint newest = remembered();
+        if (newest == null) {
+            throw new CannotSignException(
+                    "no checkpoint was signed yet, and the database was opened read-only; open it for"
+                            + " writing to sign one");
+        }
+        return newest.checkpoint();
+    }
+
+    private void requireReplication() {
+        if (replication == null) {
+            throw new IllegalStateException("this database was opened without a replication and signs nothing");
+        }
+    }
+
+    /**
+     * The newest signed checkpoint. If the ledger is damaged, the entries of the keys may be after the damage; then the
+     * damage is reported instead.
+     */
+    private Checkpointer.@Nullable SignedCheckpoint remembered() throws IOException {
+        try {
+            return checkpointer.newest();
+        } catch (CannotSignException e) {
+            CorruptionException damage = open.damage();
+            if (damage == null) {
+                throw e;
+            }
+            throw new CorruptionException(damage.file(), damage.offset(), damage.length(), damage.reason(), e);
+        }
+    }
+
+    /** As {@code BlockDb.newestCheckpoint}. */
+    @Nullable
+    public Checkpoint newest() throws IOException {
+        Checkpointer.SignedCheckpoint newest = remembered();
+        return newest == null ? null : newest.checkpoint();
+    }
+
+    /** As {@code BlockDb.receipt}. */
+    public Receipt receipt(long sequence) throws IOException {
+        long entries = open.entries();
+        if (sequence >= entries) {
+            open.requireWhole();
+        }
+        if (sequence < 0 || sequence >= entries) {
+            throw new IllegalArgumentException(
+                    "there is no entry " + sequence + ": the newest has sequence " + (entries - 1));
+        }
+        return receipts.of(sequence, covering(sequence));
+    }
+
+    /** As {@link ReceiptFactory#of}. */
+    public Receipt receipt(long sequence, Checkpoint covering) throws IOException {
+        return receipts.of(sequence, covering);
+    }
+
+    /** A checkpoint that covers an entry. */
+    private Checkpoint covering(long sequence) throws IOException {
+        Checkpointer.SignedCheckpoint newest = remembered();
+        if (newest != null && sequence < newest.entries()) {
+            return newest.checkpoint();
+        }
+        if (options.readOnly()) {
+            throw new CannotSignException(
+                    "no checkpoint signed so far covers entry " + sequence + ": the newest covers "
+                            + (newest == null ? 0 : newest.entries())
+                            + " entries, and the database was opened read-only. Open it for writing to sign one.");
+        }
+        requireReplication();
+        CheckpointScheduler signer = interval;
+        if (signer != null) {
+            long bytes = checkpointer.bytesToReadBack();
+            if (bytes > WAIT_BYTES_MAX) {
+                signer.wake();
+                throw new CheckpointPendingException("the checkpoint that covers entry " + sequence + " is being made: "
+                        + bytes
+                        + " bytes are read back and checked before they are signed. Try again later, or sign one"
+                        + " and wait for it.");
+            }
+        }
+        return checkpointer.checkpoint();
+    }
+
+    /** As {@code BlockDb.consistency}. */
+    public ConsistencyProof consistency(long from, long to) throws IOException {
+        return receipts.consistency(from, to);
+    }
+
+    /** As {@code Stats.signedBlocks}. */
+    public long newestSize() throws IOException {
+        return checkpointer.newestSize();
+    }
+
+    /** As {@code Stats.signingProblem}. */
+    @Nullable
+    public String problem() {
+        String key = replication == null || options.readOnly() ? null : keyProblem();
+        return key != null || interval == null ? key : interval.refusal();
+    }
+
+    /**
+     * Reads the private key now, so that nobody has to ask for a receipt to learn that it is unusable. Signers are
+     * tested in the background.
+     */
+    private @Nullable String keyProblem() {
+        checkpointer.files().signers().forEach(ExternalSigner::keepTesting);
+        try {
+            open.index().checkReadable(); // without the index, finding the keys reads the whole ledger
+            return SigningKeySelector.problem(checkpointer.files(), checkpointer.keys());
+        } catch (IOException e) {
+            return null; // a problem of the index or the ledger, which have reports of their own
+        }
+    }
+
+    /** As {@code BlockDb.keys}. */
+    public List<LedgerKey> keys() throws IOException {
+        List<LedgerKey> all = checkpointer.keys().all();
+        if (all.isEmpty()) {
+            open.requireWhole();
+        }
+        return all;
+    }
+
+    /** As {@code BlockDb.rotateKey} and {@code BlockDb.replaceLostKey}. */
+    public synchronized KeyRotation rotate(boolean lost) throws IOException {
+        requireReplication();
+        return lost ? rotator.replaceLost() : rotator.rotate();
+    }
+
+    /** As {@code BlockDb.addNodeKey}. */
+    public synchronized long addNodeKey() throws IOException {
+        requireReplication();
+        return rotator.addNodeKey();
+    }
+
+    /** As {@code BlockDb.acceptCheckpoint}. */
+    public void accept(Checkpoint signed) throws IOException {
+        checkpointer.accept(signed);
+    }
+
+    /** As {@code BlockDb.cosign}. */
+    public Checkpoint cosign(Checkpoint other) throws IOException {
+        requireReplication();
+        return checkpointer.cosign(other);
+    }
+
+    /** As {@link #cosign(Checkpoint)}, with a confirmation that the caller has checked. */
+    public Checkpoint cosign(Checkpoint other, StateConfirmation confirmation) throws IOException {
+        requireReplication();
+        return checkpointer.cosign(other, confirmation);
+    }
+
+    /** A checkpoint of at least this many blocks, with a confirmation that the caller has checked. */
+    public Checkpoint confirm(StateConfirmation confirmation, long blocks) throws IOException {
+        requireReplication();
+        return checkpointer.confirm(confirmation, blocks);
+    }
+
+    /** As {@code BlockDb.seal}. */
+    public Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
+        requireReplication();
+        if (options.readOnly()) {
+            throw new CannotSignException("an evidence file needs a new signature: open the database for writing");
+        }
+        return checkpointer.seal(tree, contents);
+    }
+
+    /** Reads the entries for one proof of state. */
+    public ReceiptFactory.Entries entries() {
+        return receipts.new Entries();
+    }
+
+    /**
+     * A checkpoint of exactly the first blocks, signed by a key that they name.
+     *
+     * @throws CannotSignException if this node has no such key
+     */
+    public Checkpoint checkpointOf(long blocks) throws IOException {
+        requireReplication();
+        Checkpoint signed =
+                checkpointer.checkpointOf(blocks, open.ledger().tree().rootAt(blocks));
+        List<VerifierKey> named = keys().stream()
+                .filter(key -> key.height() < blocks)
+                .map(LedgerKey::key)
+                .toList();
+        if (CheckpointSignatures.problem(signed, named) != null) {
+            throw new CannotSignException("the signing key is newer than block " + (blocks - 1) + "; try again");
+        }
+        return signed;
+    }
+
+    /** Ends the thread that signs, so that the database can be closed. */
+    public void stop() {
+        checkpointer.files().signers().forEach(ExternalSigner::stop);
+        CheckpointScheduler signer = interval;
+        boolean interrupted = false;
+        for (boolean ended = signer == null; !ended && signer != null; ) {
+            try {
+                signer.stop();
+                ended = true;
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Signs a checkpoint of the writes since the last one, if that does not take long. A failure does not keep the
+     * database from being closed.
+     */
+    public void signAtClose() {
+        LedgerPoint head = open.ledger().head();
+        if (replication == null
+                || options.readOnly()
+                || !options.checkpointAtClose()
+                || head == null
+                || open.hasFailed()) {
+            return;
+        }
+        try {
+            long bytes = checkpointer.bytesToReadBack();
+            if (bytes > CLOSE_BYTES_MAX) {
+                LOG.info(
+                        "{} bytes were not read back and signed at close; the next open or the next request for a checkpoint does so",
+                        bytes);
+            } else if (bytes > 0) {
+                checkpointer.checkpoint();
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("no checkpoint was signed at close: {}", e.getMessage(), e instanceof IOException ? null : e);
+        }
+    }
+}

@@ -1,0 +1,12 @@
+package io.blockdb.db.signing;
+
+import io.blockdb.db.Operation;
+import java.io.IOException;
+import java.util.List;
+
+/** Commits operations on system tables as one batch, in the name of the database itself. */
+@FunctionalInterface
+public interface SystemTableWriter {
+    /** Returns once readers see the entries. */
+    void commit(List<Operation> operations) throws IOException;
+}

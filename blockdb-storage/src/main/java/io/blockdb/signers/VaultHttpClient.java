@@ -1,0 +1,202 @@
+package io.blockdb.signers;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.blockdb.io.LimitedBodySubscriber;
+import io.blockdb.tls.PemFile;
+import io.blockdb.tls.TlsStores;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Requests to Vault, limited in time and size. Redirects are not followed, so the token goes to one address only.
+ *
+ * <p>Threading: any thread.
+ */
+final class VaultHttpClient {
+    /** A version of a key takes about 200 bytes. */
+    private static final int ANSWER_MAX = 1 << 20;
+
+    private static final int TOKEN_MAX = 8 << 10;
+    private static final int QUOTED_MAX = 200;
+
+    private final Duration timeout;
+    private final String token;
+    private final @Nullable Path tokenFile;
+    private final @Nullable Path authorities;
+
+    /** Made at the first call. Guarded by this. */
+    private @Nullable HttpClient client;
+
+    VaultHttpClient(Duration timeout, String token, @Nullable Path tokenFile, @Nullable Path authorities) {
+        this.timeout = timeout;
+        this.token = token;
+        this.tokenFile = tokenFile;
+        this.authorities = authorities;
+    }
+
+    /**
+     * Returns the values of the answer by their JSON pointers, such as {@code /data/type}.
+     *
+     * @param body JSON to post, or null to get
+     */
+    Map<String, String> call(URI uri, @Nullable String body) throws IOException {
+        String secret = token();
+        HttpRequest.Builder request = HttpRequest.newBuilder(uri).header("X-Vault-Request", "true");
+        if (!secret.isEmpty()) {
+            request.header("X-Vault-Token", secret);
+        }
+        if (body != null) {
+            request.header("Content-Type", "application/json").POST(HttpRequest.BodyPublishers.ofString(body));
+        }
+        HttpResponse<byte @Nullable []> response = send(request.build());
+        byte[] answer = response.body();
+        if (answer == null) {
+            throw new IOException("the answer is larger than 1 MB");
+        }
+        int status = response.statusCode();
+        Map<String, String> values = values(answer);
+        if (status != 200) {
+            throw new IOException("Vault answered " + status + quoted(values.getOrDefault("/errors/0", ""), secret)
+                    + advice(status, secret));
+        }
+        if (values.isEmpty()) {
+            throw new IOException("the answer is not Vault's JSON; check the address");
+        }
+        return values;
+    }
+
+    /** An interrupt does not end the wait, because an interrupted thread still gets its proof. */
+    private HttpResponse<byte @Nullable []> send(HttpRequest request) throws IOException {
+        CompletableFuture<HttpResponse<byte @Nullable []>> sent =
+                client().sendAsync(request, head -> new LimitedBodySubscriber(ANSWER_MAX));
+        try {
+            return sent.copy()
+                    .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
+        } catch (CompletionException e) {
+            sent.cancel(true);
+            Throwable cause = e.getCause() == null ? e : e.getCause();
+            throw new IOException(described(cause), cause);
+        }
+    }
+
+    private String described(Throwable failure) {
+        if (failure instanceof TimeoutException || failure instanceof HttpTimeoutException) {
+            return "Vault did not answer within " + timeout.toMillis() + " ms";
+        }
+        if (failure instanceof ConnectException) {
+            return "no connection to Vault; check that it runs at this address";
+        }
+        return failure instanceof SSLException
+                ? "TLS failed: " + failure.getMessage() + ". vault_ca or VAULT_CACERT names the authority of Vault's"
+                        + " certificate"
+                : "the request failed: " + (failure.getMessage() == null ? failure : failure.getMessage());
+    }
+
+    private static String quoted(String error, String secret) {
+        String text = (secret.isEmpty() ? error : error.replace(secret, "TOKEN"))
+                .replaceAll("[^!-~]+", " ")
+                .strip();
+        return text.isEmpty() ? "" : " (" + text.substring(0, Math.min(text.length(), QUOTED_MAX)) + ")";
+    }
+
+    private static String advice(int status, String secret) {
+        return switch (status) {
+            case 307 -> "; use the address of the active Vault, because the token is sent to no other address";
+            case 403 ->
+                secret.isEmpty()
+                        ? "; no token is set: use vault_token_file or VAULT_TOKEN"
+                        : "; the token must be valid, and allowed to read the key and to sign with it";
+            case 404 -> "; check that the transit engine and the key exist";
+            default -> "";
+        };
+    }
+
+    /** Empty if the text is no JSON. */
+    private static Map<String, String> values(byte[] json) {
+        JsonFactory factory = JsonFactory.builder()
+                .streamReadConstraints(StreamReadConstraints.builder()
+                        .maxNestingDepth(8)
+                        .maxNameLength(100)
+                        .maxTokenCount(100_000)
+                        .build())
+                .build();
+        Map<String, String> values = new HashMap<>();
+        try (JsonParser parser = factory.createParser(json)) {
+            for (JsonToken next = parser.nextToken(); next != null; next = parser.nextToken()) {
+                if (next.isScalarValue()) {
+                    values.put(parser.getParsingContext().pathAsPointer().toString(), parser.getText());
+                }
+            }
+            return values;
+        } catch (IOException e) {
+            return Map.of();
+        }
+    }
+
+    /** The file is read each time, because Vault Agent replaces the token. */
+    private String token() throws IOException {
+        String text = token;
+        if (tokenFile != null) {
+            try (InputStream in = Files.newInputStream(tokenFile)) {
+                text = new String(in.readNBytes(TOKEN_MAX + 1), StandardCharsets.ISO_8859_1);
+            } catch (IOException e) {
+                throw new IOException("the token file " + tokenFile + " is missing or cannot be read", e);
+            }
+        }
+        String stripped = text.strip();
+        if (text.length() > TOKEN_MAX || !stripped.chars().allMatch(c -> c > ' ' && c <= '~')) {
+            throw new IOException((tokenFile == null ? "VAULT_TOKEN" : tokenFile.toString())
+                    + " must contain one token and nothing else");
+        }
+        return stripped;
+    }
+
+    private synchronized HttpClient client() throws IOException {
+        if (client == null) {
+            HttpClient.Builder builder =
+                    HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(timeout);
+            if (authorities != null) {
+                builder.sslContext(trusting(authorities));
+            }
+            client = builder.build();
+        }
+        return client;
+    }
+
+    private static SSLContext trusting(Path file) throws IOException {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, TlsStores.trustManagers(PemFile.read(file).certificates()), null);
+            return context;
+        } catch (FileSystemException e) {
+            throw new IOException("the file of authorities " + file + " is missing or cannot be read", e);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("the authorities in " + file + " cannot be used: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,381 @@
+package io.blockdb.sstable;
+
+import io.blockdb.base.KeyBytes;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
+/**
+ * Searches and iterates over the entries of one raw page ({@link SstableFormat}, data page and index page) without
+ * allocations. It compares keys in place in the page's bytes. Only a cursor created with {@code keys} assembles
+ * complete keys, in a reusable buffer.
+ *
+ * <p>The page's checksum was verified, so its structure is trusted. {@link SstableVerifier} checks the structure.
+ *
+ * <p>Threading: one thread at a time.
+ */
+final class SstablePageCursor {
+    private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle LONG_FROM_LOW =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    /** The top bit of each byte, which means in a variable-length number that more bytes follow. */
+    private static final long MORE_BITS = 0x8080_8080_8080_8080L;
+    /** The same for three adjacent one-byte lengths, read together with the next byte. */
+    private static final int LENGTHS_MORE_BITS = 0x8080_8000;
+    /** If more samples than this are equal, the search uses the restarts instead. */
+    private static final int EQUAL_SAMPLES_MAX = 4;
+
+    private static final byte[] NO_BYTES = new byte[0];
+    private static final SstablePage NO_PAGE = SstablePage.ofFilter(0, 0, NO_BYTES);
+
+    private final boolean keys;
+
+    private SstablePage page = NO_PAGE;
+    /** The bytes of {@link #page}. */
+    private byte[] bytes = NO_BYTES;
+    /** End of the entries and start of the restart offsets. */
+    private int entriesEnd;
+
+    private int restartCount;
+
+    /** Start of the current entry, -1 if there is none; {@link #nextAt} is its end. */
+    private int entryAt = -1;
+
+    private int nextAt;
+
+    private int shared;
+    private int unshared;
+    private int sequenceAt;
+    private int unsharedAt;
+    private int valueAt;
+
+    private byte[] key;
+    private int keyLength;
+
+    private boolean exact;
+
+    /** During a search: number of bytes that the key before the next entry shares with the target. */
+    private int match;
+
+    /** Position of the decoder. It is a field, so that a method can return a number and move past it. */
+    private int position;
+
+    /** Creates a cursor without a page. */
+    SstablePageCursor(boolean keys) {
+        this.keys = keys;
+        this.key = keys ? new byte[64] : NO_BYTES;
+    }
+
+    /** Moves to a page, at no entry. */
+    void reset(SstablePage newPage) {
+        page = newPage;
+        bytes = newPage.bytes();
+        restartCount = newPage.restartCount();
+        entriesEnd = bytes.length - 4 - 4 * restartCount;
+        entryAt = -1;
+    }
+
+    boolean valid() {
+        return entryAt >= 0;
+    }
+
+    /** Moves to the first entry. Every page has one. */
+    void first() {
+        nextAt = 0;
+        step();
+    }
+
+    /** Moves to the last entry. Every page has one. */
+    void last() {
+        walk(restartCount - 1, entriesEnd - 1);
+    }
+
+    boolean next() {
+        if (nextAt >= entriesEnd) {
+            entryAt = -1;
+            return false;
+        }
+        step();
+        return true;
+    }
+
+    boolean previous() {
+        int before = entryAt;
+        if (before == 0) {
+            entryAt = -1;
+            return false;
+        }
+        int low = 0;
+        int high = restartCount - 1;
+        while (low < high) {
+            int middle = (low + high + 1) >>> 1;
+            if (restartAt(middle) < before) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        walk(low, before - 1);
+        return true;
+    }
+
+    /** Moves to the last entry that begins at or before {@code limit}, starting at such a restart. */
+    private void walk(int fromRestart, int limit) {
+        nextAt = restartAt(fromRestart);
+        do {
+            step();
+        } while (nextAt <= limit);
+    }
+
+    private void step() {
+        entryAt = nextAt;
+        decode(entryAt);
+        if (keys) {
+            keyLength = shared + unshared;
+            if (key.length < keyLength) {
+                key = Arrays.copyOf(key, keyLength + (keyLength >> 1));
+            }
+            KeyBytes.copy(bytes, unsharedAt, key, shared, unshared);
+        }
+    }
+
+    /**
+     * Moves to the first entry at or after (target, sequence), in the order of {@link io.blockdb.base.EntryCursor}.
+     *
+     * @return whether there is one in this page
+     */
+    boolean seek(byte[] target, int length, long targetSequence) {
+        exact = false;
+        if (!approach(target, length, targetSequence) || !scan(target, length, targetSequence)) {
+            entryAt = -1;
+            return false;
+        }
+        if (keys) {
+            // The bytes that the key shares with the previous key are also in the target.
+            keyLength = shared + unshared;
+            if (key.length < keyLength) {
+                key = new byte[keyLength + (keyLength >> 1)];
+            }
+            System.arraycopy(target, 0, key, 0, shared);
+            System.arraycopy(bytes, unsharedAt, key, shared, unshared);
+        }
+        return true;
+    }
+
+    /**
+     * Chooses the start of the scan: sets {@link #nextAt} after an entry that is before the target, or to a restart.
+     *
+     * @return false if all keys of the page are less than the target
+     */
+    private boolean approach(byte[] target, int length, long targetSequence) {
+        match = 0;
+        nextAt = 0;
+        int prefixLength = page.prefixLength();
+        if (prefixLength > 0) {
+            decode(0);
+            int common = KeyBytes.shared(bytes, unsharedAt, target, 0, Math.min(prefixLength, length));
+            if (common < prefixLength) {
+                nextAt = 0;
+                // The target is less than all keys, unless its first different byte is greater.
+                return common == length || (target[common] & 0xff) < (bytes[unsharedAt + common] & 0xff);
+            }
+            nextAt = 0;
+        }
+        long word = SstablePage.word(target, prefixLength, length);
+        int sample = page.firstSampleAtOrAfter(word);
+        int farther = sample + EQUAL_SAMPLES_MAX;
+        if (page.sampleCount() == 0 || (farther < page.sampleCount() && page.sampleWord(farther) == word)) {
+            nextAt = restartAt(restartBefore(target, length, targetSequence));
+        } else if (sample > 0) {
+            startBehind(sample, word, prefixLength);
+        }
+        return true;
+    }
+
+    /** Starts the scan after the entry of the previous sample, whose word is less than the target's. */
+    private void startBehind(int sample, long word, int prefixLength) {
+        long before = page.sampleWord(sample - 1);
+        int equalBytes = Long.numberOfLeadingZeros(before ^ word) >>> 3;
+        match = prefixLength + equalBytes;
+        // Zeros may be padding after the end of the key, which then shares fewer bytes.
+        boolean mayHaveEnded =
+                equalBytes > 0 && (((before ^ Long.MIN_VALUE) >>> (Long.SIZE - 8 * equalBytes)) & 0xff) == 0;
+        if (mayHaveEnded || !page.allSampled() || sample == page.sampleCount()) {
+            decode(page.sampleOffset(sample - 1));
+            match = Math.min(match, shared + unshared);
+        } else {
+            nextAt = page.sampleOffset(sample);
+        }
+    }
+
+    /** The last restart whose entry is before the target, or 0. */
+    private int restartBefore(byte[] target, int length, long targetSequence) {
+        int low = 0;
+        int high = restartCount - 1;
+        while (low < high) {
+            int middle = (low + high + 1) >>> 1;
+            decode(restartAt(middle));
+            int order = Arrays.compareUnsigned(bytes, unsharedAt, valueAt, target, 0, length);
+            if (order < 0 || (order == 0 && sequence() > targetSequence)) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return low;
+    }
+
+    /**
+     * Scans from {@link #nextAt} without assembling keys. {@link #match} is the number of bytes that the previous key
+     * shares with the target. The previous key is less than the target. So a key that shares more than {@code match}
+     * bytes with the previous key is also less than the target. A key that shares fewer bytes is greater than the
+     * target. A key that shares nothing may be a restart, and is compared completely.
+     */
+    private boolean scan(byte[] target, int length, long targetSequence) {
+        while (nextAt < entriesEnd) {
+            entryAt = nextAt;
+            decode(entryAt);
+            if (shared > match) {
+                continue;
+            }
+            if (shared < match) {
+                if (shared > 0) {
+                    return true;
+                }
+                match = 0;
+            }
+            int common = KeyBytes.shared(bytes, unsharedAt, target, match, Math.min(unshared, length - match));
+            if (common == unshared && match + common == length) {
+                if (sequence() <= targetSequence) {
+                    exact = true;
+                    return true;
+                }
+                match = length;
+            } else if (match + common == length) {
+                return true;
+            } else if (common == unshared || (bytes[unsharedAt + common] & 0xff) < (target[match + common] & 0xff)) {
+                match += common;
+            } else {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether the last {@link #seek} found exactly the target key, with any sequence number. */
+    boolean isExact() {
+        return exact;
+    }
+
+    /** For an entry of an index page: the frame to which it points. */
+    FrameRef child() {
+        position = valueAt;
+        long offset = number();
+        return new FrameRef(offset, length());
+    }
+
+    /** As {@link #child}, for the entry at an offset of the page. */
+    FrameRef childAt(int offset) {
+        decode(offset);
+        return child();
+    }
+
+    /** Number of bytes that the entry takes from the key of the previous one. */
+    int shared() {
+        return shared;
+    }
+
+    byte[] bytes() {
+        return bytes;
+    }
+
+    /** Offset of the entry in the page. */
+    int entryAt() {
+        return entryAt;
+    }
+
+    byte[] key() {
+        return key;
+    }
+
+    int keyLength() {
+        return keyLength;
+    }
+
+    long sequence() {
+        int length = unsharedAt - sequenceAt;
+        if (length > Long.BYTES) {
+            position = sequenceAt;
+            return number();
+        }
+        // Moves the groups of seven bits together: in pairs, in fours, and all eight.
+        long bits = (long) LONG_FROM_LOW.get(bytes, sequenceAt) & (-1L >>> (Long.SIZE - Byte.SIZE * length));
+        bits = (bits & 0x007f_007f_007f_007fL) | (bits & 0x7f00_7f00_7f00_7f00L) >>> 1;
+        bits = (bits & 0x0000_3fff_0000_3fffL) | (bits & 0x3fff_0000_3fff_0000L) >>> 2;
+        return (bits & 0x0fff_ffffL) | (bits >>> Integer.SIZE) << 28;
+    }
+
+    int valueAt() {
+        return valueAt;
+    }
+
+    int valueLength() {
+        return nextAt - valueAt;
+    }
+
+    /**
+     * Decodes the entry except its sequence number, of which it only finds the end. At least 8 bytes follow the entries
+     * of a page, so whole words can be read.
+     */
+    private void decode(int at) {
+        int lengths = (int) INT.get(bytes, at);
+        int valueLength;
+        if ((lengths & LENGTHS_MORE_BITS) == 0) {
+            shared = lengths >>> 24;
+            unshared = (lengths >>> 16) & 0xff;
+            valueLength = (lengths >>> 8) & 0xff;
+            sequenceAt = at + 3;
+        } else {
+            position = at;
+            shared = length();
+            unshared = length();
+            valueLength = length();
+            sequenceAt = position;
+        }
+        long lastBytes = ~(long) LONG_FROM_LOW.get(bytes, sequenceAt) & MORE_BITS;
+        unsharedAt = sequenceAt + 1 + (Long.numberOfTrailingZeros(lastBytes) >>> 3);
+        valueAt = unsharedAt + unshared;
+        nextAt = valueAt + valueLength;
+    }
+
+    private int length() {
+        int value = bytes[position++];
+        if (value >= 0) {
+            return value;
+        }
+        value &= 0x7f;
+        for (int shift = 7; ; shift += 7) {
+            int next = bytes[position++];
+            value |= (next & 0x7f) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+    }
+
+    private long number() {
+        long value = 0;
+        for (int shift = 0; ; shift += 7) {
+            int next = bytes[position++];
+            value |= (long) (next & 0x7f) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+    }
+
+    private int restartAt(int index) {
+        return (int) INT.get(bytes, entriesEnd + 4 * index);
+    }
+}

@@ -1,8 +1,10 @@
 import { parseJson, toKey } from "./codec.js";
 import { messageOf } from "./errors.js";
+import { fetchEvidence } from "./evidence.js";
 import { Http } from "./http.js";
 import { ProvedReads } from "./proved.js";
 import { Reads } from "./reads.js";
+import { proveBundle, proveEntry } from "./receipts.js";
 import { transact } from "./transaction.js";
 import { Trust } from "./trust.js";
 import { parsePolicy } from "./verifier/witnesses.js";
@@ -218,7 +220,7 @@ export class BlockDb {
             throw new TypeError(`the option witnesses is wrong: ${messageOf(error)}`);
           })
         : undefined;
-    return this.#reads.trust().entry(table, toKey(key), sequence, signal, { witnesses: policy, ledgerId });
+    return proveEntry(this.#reads.trust(), table, toKey(key), sequence, signal, { witnesses: policy, ledgerId });
   }
 
   /**
@@ -242,7 +244,7 @@ export class BlockDb {
    * @returns {Promise<Bundle>}
    */
   async bundle(transactionId, options = {}) {
-    return this.#reads.trust().bundle(transactionId, options.signal);
+    return proveBundle(this.#reads.trust(), transactionId, options.signal);
   }
 
   /**
@@ -257,7 +259,7 @@ export class BlockDb {
       throw new TypeError("key cannot be combined with prefix");
     }
     const bytes = key !== undefined ? toKey(key) : prefix?.length ? toKey(prefix) : new Uint8Array();
-    return this.#reads.trust().evidence(table, key !== undefined, bytes, signal);
+    return fetchEvidence(this.#reads.trust(), table, key !== undefined, bytes, signal);
   }
 
   /**
@@ -267,7 +269,8 @@ export class BlockDb {
    * @returns {Promise<Checkpoint[]>}
    */
   async checkpoints(options = {}) {
-    return this.#reads.trust().checkpoints(options.signal);
+    const ledgers = await this.#reads.trust().ledgers(options.signal);
+    return Promise.all(ledgers.map((ledger) => ledger.newest(options.signal)));
   }
 
   /**

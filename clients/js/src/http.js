@@ -36,7 +36,7 @@ export function keyRoute(route, table, key, query = {}) {
  * @param {RefusedError} refusal
  * @returns {boolean}
  */
-export function isPassing({ status, reason }) {
+export function isTransient({ status, reason }) {
   return [408, 429, 502, 503, 504].includes(status) || reason === "TRANSACTION_BUSY";
 }
 
@@ -202,13 +202,13 @@ function codeOf(cause) {
 }
 
 /**
- * Judges a failed attempt: whether it may have been carried out, and whether another one may end differently.
+ * Classifies a failed attempt: whether it may have been carried out, and whether another one may end differently.
  *
  * @param {BlockDbError} failure
  * @param {Call} call
  * @returns {{ arrived: boolean; useful: boolean }}
  */
-function judge(failure, call) {
+function classify(failure, call) {
   if (!(failure instanceof RefusedError)) {
     const code = codeOf(failure.cause);
     return { arrived: !NOT_CONNECTED.test(code) && !NO_HANDSHAKE.test(code), useful: !NO_HANDSHAKE.test(code) };
@@ -218,7 +218,7 @@ function judge(failure, call) {
     return { arrived: true, useful: !call.write || retrySafe };
   }
   // BlockDB answers 503 only if nothing was written. A proxy may not know.
-  return { arrived: status === 503 && code === "HTTP", useful: isPassing(failure) };
+  return { arrived: status === 503 && code === "HTTP", useful: isTransient(failure) };
 }
 
 /**
@@ -235,7 +235,7 @@ function isFinal(failure, call) {
     failure.code !== "HTTP" &&
     failure.status < 500 &&
     ![401, 403].includes(failure.status) &&
-    !isPassing(failure) &&
+    !isTransient(failure) &&
     (call.requestId !== undefined || (failure.status !== 404 && failure.code !== "DuplicateKey"))
   );
 }
@@ -370,7 +370,7 @@ export class Http {
         } catch (error) {
           const failure = /** @type {BlockDbError} */ (error);
           const status = failure instanceof RefusedError ? failure.status : undefined;
-          const { arrived, useful } = judge(failure, call);
+          const { arrived, useful } = classify(failure, call);
           mayHaveArrived = arrived || (mayHaveArrived && !isFinal(failure, call));
           call.signal?.throwIfAborted();
           if (status === 401 && !renewed && authorization !== (await this.authorization())) {

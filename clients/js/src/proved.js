@@ -2,9 +2,11 @@ import { compare, toKey } from "./codec.js";
 import { Entry } from "./entry.js";
 import { UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
+import { proving } from "./ledger.js";
 import { rangeOf } from "./reads.js";
+import { proveBundle } from "./receipts.js";
 import { shardOf } from "./verifier/layout.js";
-import { isAboutOneKey, isPresent, positionsOf } from "./verifier/state.js";
+import { checkPage, isAboutOneKey, isPresent, parsePage, positionsOf } from "./verifier/state.js";
 
 /**
  * @import { Trust } from "./trust.js"
@@ -69,9 +71,9 @@ export class ProvedReads {
    * @param {AbortSignal} [signal]
    */
   async #locateTransactions(signal) {
-    const sharded = (await this.#trust.ledgerIds(signal)).length > 1;
+    const sharded = (await this.#trust.ledgers(signal)).length > 1;
     for (const id of [...this.#transactions]) {
-      for (const { ledgerId, height } of sharded ? (await this.#trust.bundle(id, signal)).writes : []) {
+      for (const { ledgerId, height } of sharded ? (await proveBundle(this.#trust, id, signal)).writes : []) {
         this.#raise(ledgerId, height);
       }
       this.#transactions.delete(id);
@@ -179,7 +181,7 @@ export class ProvedReads {
     /** @type {Question} */
     const question = { table, kind, key, end };
     await positionsOf(question);
-    const ids = await this.#trust.ledgerIds(signal);
+    const ids = (await this.#trust.ledgers(signal)).map(({ id }) => id);
     const shards = isAboutOneKey(question) ? [await shardOf(table, key, ids.length)] : [...ids.keys()];
     if (at !== undefined) {
       const heights = heightsOf(at, ids.length, shards.length);
@@ -201,13 +203,56 @@ export class ProvedReads {
     /** @type {Page | undefined} */
     let page;
     do {
-      page = await this.#trust.state(shard, { ...pageCall(question, page, pageSize), signal }, question, page);
+      page = await provePage(this.#trust, shard, { ...pageCall(question, page, pageSize), signal }, question, page);
       yield page;
     } while (page.next);
   }
 }
 
 /** @typedef {Pick<Question, "kind" | "key" | "end"> & ListOptions & GetOptions} Asked */
+
+/**
+ * Fetches and checks a page of a shard. The first page about the present must have all remembered blocks.
+ *
+ * @param {Trust} trust
+ * @param {number} shard
+ * @param {Call} call
+ * @param {Question} question
+ * @param {ProvedPage} [previous]
+ */
+async function provePage(trust, shard, call, question, previous) {
+  const { signal } = call;
+  const ledgers = await trust.ledgers(signal);
+  const ledger = ledgers[shard];
+  const { signers, threshold } = ledger;
+  /** @param {boolean} cosigned */
+  const prove = async (cosigned) => {
+    const before = previous || question.at !== undefined ? undefined : await ledger.remembered();
+    const query = { ...call.query, ledger: ledgers.length > 1 ? ledger.id : undefined, cosigned };
+    const [json, page] = await trust.http.send(
+      { ...call, query },
+      (text) => /** @type {const} */ ([text, parsePage(text)]),
+    );
+    const { checkpoint } = page.receipt;
+    await ledger.checkSigned(checkpoint, json);
+    if (before && checkpoint.size <= before.size) {
+      // A server that lags or has another history is named so, before its answer is only found too old.
+      await ledger.advance(checkpoint, before, signal);
+    }
+    const atLeast = Math.max(question.atLeast ?? 0, before?.size ?? 0);
+    const proved = await proving(checkPage(page, { ...question, atLeast }, previous, signers, threshold), json);
+    if (proved.shard !== shard || proved.shards !== ledgers.length) {
+      const found = `shard ${proved.shard} of ${proved.shards}`;
+      throw new UnprovedError(
+        `the proof must come from shard ${shard} of ${ledgers.length}, but is from ${found}`,
+        json,
+      );
+    }
+    await ledger.advance(checkpoint, before, signal);
+    return { ...proved, json };
+  };
+  return ledger.caughtUp(prove, signal);
+}
 
 /**
  * The question of a scan. A scan with both a prefix and bounds proves the whole prefix.

@@ -2,6 +2,7 @@ import { compare, Fields, toBytes, toKey } from "./codec.js";
 import { readEntry, readFound } from "./entry.js";
 import { absentIf, UnprovedError } from "./errors.js";
 import { keyRoute } from "./http.js";
+import { confirm, proveEntry } from "./receipts.js";
 import { equal } from "./verifier/bytes.js";
 import { isPresent } from "./verifier/state.js";
 
@@ -160,7 +161,7 @@ export class Reads {
       );
     }
     const trust = verify ? this.trust() : undefined;
-    return trust && ((entry) => trust.confirm(entry, signal));
+    return trust && ((entry) => confirm(trust, entry, signal));
   }
 
   /**
@@ -173,7 +174,7 @@ export class Reads {
     const key = toKey(given);
     const prove = this.prover(options);
     if (prove && at === undefined) {
-      const entry = await this.trust().entry(table, key, undefined, signal);
+      const entry = await proveEntry(this.trust(), table, key, undefined, signal);
       if (!entry || !isPresent(entry)) {
         return undefined;
       }

@@ -50,7 +50,7 @@ class OpenTransaction {
    *
    * @type {unknown}
    */
-  setback;
+  retryable;
 
   /**
    * @param {string} id
@@ -190,10 +190,10 @@ class OpenTransaction {
     this.#signal?.throwIfAborted();
     if (error instanceof UnreachableError || error instanceof OutcomeUnknownError) {
       const { message } = error instanceof OutcomeUnknownError && error.cause instanceof Error ? error.cause : error;
-      this.setback = new UnreachableError(`${message}; the transaction has written nothing`, error);
-      throw this.setback;
+      this.retryable = new UnreachableError(`${message}; the transaction has written nothing`, error);
+      throw this.retryable;
     }
-    this.setback = isConflict(error) ? error : undefined;
+    this.retryable = isConflict(error) ? error : undefined;
     throw error;
   }
 
@@ -221,9 +221,9 @@ class OpenTransaction {
       });
     } catch (error) {
       if (error instanceof OutcomeUnknownError) {
-        return this.#settle(error);
+        return this.#askOutcome(error);
       }
-      this.setback = isConflict(error) ? error : undefined;
+      this.retryable = isConflict(error) ? error : undefined;
       throw error;
     }
   }
@@ -234,7 +234,7 @@ class OpenTransaction {
    * @param {OutcomeUnknownError} lost
    * @returns {Promise<Written | undefined>}
    */
-  async #settle(lost) {
+  async #askOutcome(lost) {
     const call = { path: `tx/${encodeURIComponent(this.id)}`, signal: this.#signal };
     /** @param {Fields} found */
     const read = (found) => {
@@ -257,8 +257,8 @@ class OpenTransaction {
       );
     }
     const message = `the transaction was aborted: ${why}`;
-    this.setback = new RefusedError({ status: 410, code: "TransactionEnded", reason: state, message });
-    throw this.setback;
+    this.retryable = new RefusedError({ status: 410, code: "TransactionEnded", reason: state, message });
+    throw this.retryable;
   }
 
   /** Frees the locks, also after the signal has aborted. One attempt is enough: the server's timeout frees them otherwise. */
@@ -270,7 +270,7 @@ class OpenTransaction {
 }
 
 /**
- * Runs a function in a transaction and commits it. After a setback it does so again, until the time is over.
+ * Runs a function in a transaction and commits it. After a retryable failure it does so again, until the time is over.
  *
  * @template T
  * @param {{ http: Http; reads: Reads; writes: Writes }} parts
@@ -292,7 +292,7 @@ export async function transact({ http, reads, writes }, work, { readOnly, signal
       return result;
     } catch (error) {
       await transaction.rollback();
-      if (error === undefined || error !== transaction.setback) {
+      if (error === undefined || error !== transaction.retryable) {
         throw error;
       }
       await backoff.pauseAfter(error, signal);

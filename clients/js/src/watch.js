@@ -1,7 +1,7 @@
 import { Fields, parseJson, toBytes, toKey } from "./codec.js";
 import { readEntry } from "./entry.js";
 import { MalformedAnswerError, messageOf, RefusedError, UnprovedError, UnreachableError } from "./errors.js";
-import { Backoff, isPassing, refusalOf } from "./http.js";
+import { Backoff, isTransient, refusalOf } from "./http.js";
 import { startsWith } from "./reads.js";
 import { equal } from "./verifier/bytes.js";
 
@@ -128,7 +128,7 @@ async function* follow(http, call, { from, after, maxSilence = 45_000 }) {
     } catch (error) {
       exchange.close();
       call.signal?.throwIfAborted();
-      if (!(error instanceof UnreachableError || (error instanceof RefusedError && isPassing(error)))) {
+      if (!(error instanceof UnreachableError || (error instanceof RefusedError && isTransient(error)))) {
         throw error;
       }
       http.avoid(exchange.server);

@@ -1,0 +1,240 @@
+import {
+  LedgerConflictError,
+  MalformedAnswerError,
+  messageOf,
+  RefusedError,
+  StaleCheckpointError,
+  UnprovedError,
+} from "./errors.js";
+import { equal } from "./verifier/bytes.js";
+import {
+  checkGrowth,
+  checkSignatures,
+  convictedKeys,
+  ledgerOf,
+  parseCheckpoint,
+  parseGrowth,
+} from "./verifier/checkpoint.js";
+import { Refused } from "./verifier/refused.js";
+
+/**
+ * @import { Http } from "./http.js"
+ * @import { Checkpoint, CheckpointStore } from "./types.js"
+ * @import { Key, Checkpoint as Note } from "./verifier/checkpoint.js"
+ */
+
+/** The signatures of a checkpoint do not suffice. Other members of a cluster may add theirs. */
+class Unsigned extends UnprovedError {}
+
+/**
+ * Whether a refusal says that the ledger lacks something, and not only that the server cannot or may not answer.
+ *
+ * @param {unknown} error
+ * @returns {boolean}
+ */
+function isDenial(error) {
+  return error instanceof RefusedError && error.status < 500 && ![401, 403, 408, 429].includes(error.status);
+}
+
+/**
+ * Turns a refusal of the verifier into the client's error.
+ *
+ * @template T
+ * @param {Promise<T>} check
+ * @param {string} evidence
+ * @returns {Promise<T>}
+ */
+export function proving(check, evidence) {
+  return check.catch((error) => {
+    throw error instanceof Refused
+      ? new UnprovedError(`the proof is not valid: ${error.message}`, evidence, error)
+      : error;
+  });
+}
+
+/**
+ * @template T
+ * @param {(cosigned: boolean) => Promise<T>} prove
+ * @returns {Promise<T>}
+ */
+export async function cosignedIfNeeded(prove) {
+  return prove(false).catch((error) => (error instanceof Unsigned ? prove(true) : Promise.reject(error)));
+}
+
+/** One ledger: who may sign for it, and the newest checkpoint of it that the client has accepted. */
+export class TrustedLedger {
+  #http;
+  #store;
+
+  /**
+   * @param {{ http: Http, store: CheckpointStore, signers: Key[][], threshold: number }} database
+   * @param {string} id
+   * @param {number} shard
+   */
+  constructor({ http, store, signers, threshold }, id, shard) {
+    this.#http = http;
+    this.#store = store;
+    this.signers = signers;
+    this.threshold = threshold;
+    this.id = id;
+    this.shard = shard;
+    /** A request names no ledger for shard 0, so that another database answers with evidence instead of a refusal. */
+    this.parameter = shard === 0 ? undefined : id;
+  }
+
+  /**
+   * Proves once more if the first answer is older than the remembered checkpoint.
+   *
+   * @template T
+   * @param {(cosigned: boolean) => Promise<T>} prove
+   * @param {AbortSignal} [signal]
+   */
+  async caughtUp(prove, signal) {
+    try {
+      return await cosignedIfNeeded(prove);
+    } catch (error) {
+      if (!(error instanceof StaleCheckpointError)) {
+        throw error;
+      }
+      // Asking for a checkpoint this new makes a lagging member catch up, or answer that it cannot.
+      await this.newest(signal);
+      return cosignedIfNeeded(prove);
+    }
+  }
+
+  /**
+   * Fetches and accepts the newest checkpoint.
+   *
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Checkpoint>}
+   */
+  newest(signal) {
+    return cosignedIfNeeded(async (cosigned) => {
+      const before = await this.remembered();
+      const headers = { Accept: "text/plain, application/problem+json" };
+      /** @param {number} [at_least] */
+      const ask = (at_least) =>
+        this.#http.send(
+          { path: "ledger/checkpoint", query: { ledger: this.parameter, at_least, cosigned }, headers, signal },
+          parseCheckpoint,
+        );
+      // If the server has no checkpoint as new as the remembered one, its newest one is the evidence for that.
+      const received = await ask(before?.size).catch((error) =>
+        before && isDenial(error) ? ask() : Promise.reject(error),
+      );
+      await this.checkSigned(received, received.note);
+      await this.advance(received, before, signal);
+      return { ledgerId: this.id, size: received.size, note: received.note };
+    });
+  }
+
+  /** @returns {Promise<Note | undefined>} */
+  async remembered() {
+    const note = await this.#store.load(this.id);
+    try {
+      return note === undefined ? undefined : parseCheckpoint(note);
+    } catch (cause) {
+      const advice = "restore a copy, or delete it to accept the next checkpoint without a comparison";
+      throw new Error(`the stored checkpoint of ledger ${this.id} is damaged: ${messageOf(cause)}; ${advice}`, {
+        cause,
+      });
+    }
+  }
+
+  /**
+   * @param {Note} received
+   * @param {string} evidence
+   */
+  async checkSigned(received, evidence) {
+    if (ledgerOf(received.origin) !== this.id) {
+      throw new UnprovedError(`the proof must come from ledger ${this.id}, but is from ${received.origin}`, evidence);
+    }
+    try {
+      await checkSignatures(received, this.signers, this.threshold);
+    } catch (error) {
+      if (!(error instanceof Refused)) {
+        throw error;
+      }
+      // A note with too few signatures, or with a wrong one, may still convict a key.
+      const remembered = await this.remembered();
+      if (remembered && (await convictedKeys(remembered, received, this.signers.flat())).length > 0) {
+        throw await twoRoots(remembered, received, this.signers);
+      }
+      const advice = "if the ledger's key was rotated, give the client the old and the new key";
+      throw new Unsigned(`the checkpoint is not valid: ${error.message}; ${advice}`, evidence, error);
+    }
+  }
+
+  /**
+   * Remembers a signed checkpoint if it continues the remembered one. An older one passes only if another call has brought the
+   * newer one meanwhile. `before` is the one that was remembered when this call asked.
+   *
+   * @param {Note} received
+   * @param {Note} [before]
+   * @param {AbortSignal} [signal]
+   */
+  async advance(received, before, signal) {
+    for (;;) {
+      const remembered = await this.remembered();
+      if (remembered) {
+        if (remembered.size !== received.size) {
+          await this.#connect(remembered, received, signal);
+        } else if (!equal(remembered.root, received.root)) {
+          throw await twoRoots(remembered, received, this.signers);
+        }
+        if (before && before.size > received.size) {
+          throw new StaleCheckpointError(before, received);
+        }
+        if (remembered.size >= received.size) {
+          return;
+        }
+      }
+      if (await this.#store.replace(this.id, remembered?.note, received.note)) {
+        return;
+      }
+    }
+  }
+
+  /**
+   * Checks that the shorter of two histories is the beginning of the longer one.
+   *
+   * @param {Note} remembered
+   * @param {Note} received
+   * @param {AbortSignal} [signal]
+   */
+  async #connect(remembered, received, signal) {
+    const [older, newer] = remembered.size < received.size ? [remembered, received] : [received, remembered];
+    const query = { ledger: this.parameter, from: older.size, to: newer.size };
+    try {
+      await checkGrowth(
+        older,
+        newer,
+        await this.#http.send({ path: "ledger/consistency", query, signal }, parseGrowth),
+      );
+    } catch (error) {
+      if (error instanceof Refused) {
+        throw new LedgerConflictError(error.message, remembered, received, [], error);
+      }
+      if (error instanceof MalformedAnswerError || isDenial(error)) {
+        throw new LedgerConflictError("the server has no proof that connects them", remembered, received, [], error);
+      }
+      throw error;
+    }
+  }
+}
+
+/**
+ * @param {Note} remembered
+ * @param {Note} received
+ * @param {Key[][]} signers
+ * @returns {Promise<LedgerConflictError>}
+ */
+async function twoRoots(remembered, received, signers) {
+  const convicted = await convictedKeys(remembered, received, signers.flat());
+  return new LedgerConflictError(
+    "their roots differ",
+    remembered,
+    received,
+    convicted.map((key) => key.id),
+  );
+}

@@ -43,6 +43,7 @@ class ArchitectureTest {
                 "io.blockdb.cli..",
                 "io.blockdb.db",
                 "io.blockdb.service",
+                "io.blockdb.settings",
                 "io.blockdb.anchors",
                 "io.blockdb.bucket",
                 "io.blockdb.tls",

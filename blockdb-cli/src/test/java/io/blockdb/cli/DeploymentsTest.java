@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ final class DeploymentsTest {
 
     private static void assertCanBackUp(String data, String backups) throws Exception {
         ServerConfig config = ServerConfig.of(Map.of("database.data_dir", data, "database.backup_dir", backups));
-        assertEquals(Path.of(backups), config.database().backupDir());
+        assertEquals(Path.of(backups), config.get(DatabaseSettings.BACKUP_DIR).orElse(null));
         assertFalse(Path.of(backups).startsWith(data), "a backup is refused inside the data directory");
     }
 

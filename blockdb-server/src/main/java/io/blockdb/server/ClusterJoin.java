@@ -4,13 +4,16 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
 import io.blockdb.db.LedgerEntries;
 import io.blockdb.io.FileSystem;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.NetworkExposure;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -102,7 +105,8 @@ final class ClusterJoin {
                 .map(ClusterStatus.Member::address)
                 .toList();
         if (!members.contains(address)
-                && !address.equals(files.applyTo(config).cluster().join())) {
+                && !address.equals(
+                        files.applyTo(config).get(ClusterSettings.JOIN).orElse(null))) {
             throw new IOException("this server is already in a cluster, whose members are " + String.join(", ", members)
                     + ". To join another one, " + startAnother(address));
         }
@@ -124,13 +128,14 @@ final class ClusterJoin {
     }
 
     private void requireSettings(String address) throws IOException {
-        int port = config.server().port();
-        if (port == 0 || (config.cluster().raftPort() == 0 && Peer.raftPort(port) > PORT_MAX)) {
+        int port = config.get(ServerSettings.PORT);
+        if (port == 0 || (config.get(ClusterSettings.RAFT_PORT) == 0 && Peer.raftPort(port) > PORT_MAX)) {
             throw new IOException("a member needs fixed ports for clients and for members, but server.port is " + port
                     + ": restart the server with --port and --raft-port");
         }
-        if (config.database().anchorPath() != null) {
-            throw new IOException("database.anchor_path (" + config.database().anchorPath()
+        if (config.get(DatabaseSettings.ANCHOR_PATH).isPresent()) {
+            throw new IOException("database.anchor_path ("
+                    + config.get(DatabaseSettings.ANCHOR_PATH).get()
                     + ") belongs to this server's own ledger: choose a new path, and " + startAnother(address));
         }
         NetworkExposure exposure = NetworkExposure.of(config.joining(address));
@@ -159,8 +164,8 @@ final class ClusterJoin {
     private void moveAside(String address) throws IOException {
         FileSystem.Lock lock = files.lock();
         try (lock) {
-            try (BlockDb db =
-                    BlockDb.open(config.database().dataDir(), config.options().withReadOnly(true))) {
+            try (BlockDb db = BlockDb.open(
+                    config.get(DatabaseSettings.DATA_DIR), config.options().withReadOnly(true))) {
                 requireNoData(db, address);
             }
             files.begin(address);
@@ -168,7 +173,8 @@ final class ClusterJoin {
     }
 
     private void awaitMembership(String address, CompletableFuture<?> answer) throws IOException {
-        long end = System.nanoTime() + config.server().requestTimeout().toNanos();
+        long end =
+                System.nanoTime() + config.get(ServerSettings.REQUEST_TIMEOUT).toNanos();
         Node node = server.node();
         while (!node.opened().isDone()) {
             server.requireRunning();

@@ -4,6 +4,7 @@ import io.blockdb.server.config.ConfigException;
 import io.blockdb.server.config.ConfigReader;
 import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.LoadedConfig;
+import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.security.tls.Certificates;
 import java.io.IOException;
 import java.time.InstantSource;
@@ -36,14 +37,14 @@ final class ConfigReloader {
     synchronized void run() {
         try {
             LoadedConfig loaded = reader.read();
-            boolean tls = started.config().tls().enabled();
+            boolean tls = started.config().speaksTls();
             Certificates certificates = Certificates.read(
-                    tls ? loaded.config().tls() : started.config().tls(),
+                    tls ? loaded.config() : started.config(),
                     InstantSource.system().instant());
             if (tls && certificates == null) {
                 LOG.warn("tls.certificate is no longer set; TLS stays on until the server is restarted");
             }
-            logs.levels(loaded.config().logging().level());
+            logs.levels(loaded.config().get(LoggingSettings.LEVEL));
             server.reload(certificates);
             if (certificates != null) {
                 certificates.warnings().forEach(LOG::warn);
@@ -55,8 +56,7 @@ final class ConfigReloader {
             if (!waiting.isEmpty()) {
                 LOG.warn("Changed, but not in force before a restart: {}", String.join(", ", waiting));
             }
-            LOG.info(
-                    "Settings reloaded; log level {}", loaded.config().logging().level());
+            LOG.info("Settings reloaded; log level {}", loaded.config().get(LoggingSettings.LEVEL));
         } catch (ConfigException e) {
             e.mistakes().forEach(mistake -> LOG.error("Settings not reloaded, nothing has changed: {}", mistake));
         } catch (IOException | RuntimeException e) {

@@ -53,7 +53,7 @@ final class JoinFiles {
     /** Adds the cluster that this directory belongs to, unless the settings name one themselves. */
     ServerConfig applyTo(ServerConfig config) throws IOException {
         Path file = Files.exists(joining) ? joining : joined;
-        if (config.cluster().clustered() || !Files.exists(file)) {
+        if (config.clustered() || !Files.exists(file)) {
             return MemberDirectory.applyTo(config);
         }
         String address = new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();

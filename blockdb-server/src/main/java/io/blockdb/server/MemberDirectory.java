@@ -3,8 +3,11 @@ package io.blockdb.server;
 import io.blockdb.db.BlockDb;
 import io.blockdb.proof.ShardLayout;
 import io.blockdb.raft.PeerFile;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -26,28 +29,29 @@ final class MemberDirectory {
      * @throws IOException if the server would not listen where the other members look for it
      */
     static ServerConfig applyTo(ServerConfig config) throws IOException {
-        ServerConfig.Cluster cluster = config.cluster();
-        Path directory = config.database().dataDir();
+        Path directory = config.get(DatabaseSettings.DATA_DIR);
         // Without this look, a single server would load classes of Raft.
-        if (!cluster.peers().isEmpty() || cluster.join() != null || !Files.exists(directory.resolve("raft/PEER"))) {
+        if (!config.peers().isEmpty()
+                || config.get(ClusterSettings.JOIN).isPresent()
+                || !Files.exists(directory.resolve("raft/PEER"))) {
             return config;
         }
         boolean recovers =
                 Files.exists(directory.resolve("raft/RECOVER")) || Files.exists(directory.resolve("raft/RECOVERING"));
         PeerFile member = read(directory, recovers);
-        boolean named =
-                !cluster.nodeId().equals(ServerConfig.defaults().cluster().nodeId());
-        String name = named || member == null ? cluster.nodeId() : member.nodeId();
-        Peer own = cluster.own();
+        boolean named = !config.get(ClusterSettings.NODE_ID)
+                .equals(ServerConfig.defaults().get(ClusterSettings.NODE_ID));
+        String name = named || member == null ? config.get(ClusterSettings.NODE_ID) : member.nodeId();
+        Peer own = config.ownPeer();
         if (own == null && member != null && !member.raftAddress().isEmpty() && !recovers) {
             own = formerAddress(config, name, member.raftAddress());
         }
-        ShardLayout layout = cluster.shards() == 1 ? layout(config) : null;
+        ShardLayout layout = config.get(ClusterSettings.SHARDS) == 1 ? layout(config) : null;
         return config.asMember(
                 name,
                 own,
-                layout == null ? cluster.shards() : layout.count(),
-                layout == null ? cluster.replicationFactor() : layout.replicas());
+                layout == null ? config.get(ClusterSettings.SHARDS) : layout.count(),
+                layout == null ? config.get(ClusterSettings.REPLICATION_FACTOR) : layout.replicas());
     }
 
     /** A recovery replaces a damaged file. */
@@ -65,13 +69,14 @@ final class MemberDirectory {
     /** The host is not taken from the directory: a server must not open itself to the network without being told to. */
     private static Peer formerAddress(ServerConfig config, String name, String raftAddress) throws IOException {
         Peer known = Peer.at(raftAddress);
-        String listening = config.server().host();
+        String listening = config.get(ServerSettings.HOST);
         if (!reaches(known.host(), listening)) {
-            throw new IOException(config.database().dataDir() + " belongs to member '" + name + "' of a cluster, which"
-                    + " looks for it at " + raftAddress + ", but this server would listen on " + listening
-                    + ". Start it with its former --host, or with --peers to move it");
+            throw new IOException(
+                    config.get(DatabaseSettings.DATA_DIR) + " belongs to member '" + name + "' of a cluster, which"
+                            + " looks for it at " + raftAddress + ", but this server would listen on " + listening
+                            + ". Start it with its former --host, or with --peers to move it");
         }
-        return new Peer(name, known.host(), config.server().port(), known.port());
+        return new Peer(name, known.host(), config.get(ServerSettings.PORT), known.port());
     }
 
     private static boolean reaches(String host, String listening) throws UnknownHostException {
@@ -85,7 +90,7 @@ final class MemberDirectory {
     }
 
     private static @Nullable ShardLayout layout(ServerConfig config) throws IOException {
-        Path directory = config.database().dataDir();
+        Path directory = config.get(DatabaseSettings.DATA_DIR);
         if (!Files.exists(directory.resolve("shards"))) {
             return null;
         }

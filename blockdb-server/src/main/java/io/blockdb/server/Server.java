@@ -9,6 +9,7 @@ import io.blockdb.server.http.Route;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.redis.RedisServer;
 import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -74,14 +75,13 @@ public final class Server implements AutoCloseable {
 
     /** As {@link #listen(ServerConfig)}, with another disk or clock. */
     static Server listen(ServerConfig config, Environment environment) throws IOException {
-        Certificates certificates =
-                Certificates.read(config.tls(), Clocks.calendar().instant());
-        JoinFiles files = new JoinFiles(config.database().dataDir());
+        Certificates certificates = Certificates.read(config, Clocks.calendar().instant());
+        JoinFiles files = new JoinFiles(config.get(DatabaseSettings.DATA_DIR));
         files.recover();
         Server server = new Server(
                 config, environment, files, ServerInstance.start(files.applyTo(config), certificates, environment));
         try {
-            if (config.redis().enabled()) {
+            if (config.speaksRedis()) {
                 server.startRedis(certificates);
             }
             return server;
@@ -167,7 +167,7 @@ public final class Server implements AutoCloseable {
 
     /** Whether this server is a member of a cluster, or is about to become one. */
     boolean isClustered() {
-        return instance.config().cluster().clustered();
+        return instance.config().clustered();
     }
 
     /**

@@ -2,17 +2,21 @@ package io.blockdb.server;
 
 import io.blockdb.access.Principal;
 import io.blockdb.base.CorruptionException;
+import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.ConfigException;
 import io.blockdb.server.config.ConfigReader;
 import io.blockdb.server.config.FileDescriptorBudget;
 import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.LoadedConfig;
 import io.blockdb.server.config.NetworkExposure;
+import io.blockdb.server.config.RedisSettings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.node.ClusterStatus;
 import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.BindException;
@@ -86,15 +90,15 @@ final class ServerCommand {
         ServerConfig config = loaded.config();
         NetworkExposure exposure;
         try {
-            exposure = NetworkExposure.of(new JoinFiles(config.database().dataDir()).applyTo(config));
+            exposure = NetworkExposure.of(new JoinFiles(config.get(DatabaseSettings.DATA_DIR)).applyTo(config));
         } catch (UnknownHostException e) {
-            return fail(ServerExitCode.USAGE, "server.host: '" + config.server().host() + "' has no address");
+            return fail(ServerExitCode.USAGE, "server.host: '" + config.get(ServerSettings.HOST) + "' has no address");
         }
-        if (config.server().requireSecurity() && exposure.open()) {
+        if (config.get(ServerSettings.REQUIRE_SECURITY) && exposure.open()) {
             return fail(ServerExitCode.USAGE, exposure.refusal(config));
         }
         exposure.warnings().values().forEach(warning -> err.println("Warning: " + warning));
-        Certificates certificates = Certificates.read(config.tls(), Instant.now());
+        Certificates certificates = Certificates.read(config, Instant.now());
         if (certificates != null) {
             certificates.warnings().forEach(warning -> err.println("Warning: " + warning));
         }
@@ -112,12 +116,13 @@ final class ServerCommand {
         if (tooFewHandles != null) {
             err.println("Warning: " + tooFewHandles);
         }
-        ServerLogging logs = ServerLogging.start(config.logging(), config.auth().auditFile());
+        ServerLogging logs =
+                ServerLogging.start(config, config.get(AuthSettings.AUDIT_FILE).orElse(null));
         try {
             out.println("BlockDB " + Version.number() + " (revision " + Version.revision() + "), JVM " + Version.jvm());
             out.println("Settings: " + (loaded.file() == null ? "no file" : loaded.file()));
             out.println("Data directory: "
-                    + config.database().dataDir().toAbsolutePath().normalize());
+                    + config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize());
             try (Server server = Server.listen(config)) {
                 sighupHandler.setAction(new ConfigReloader(reader, loaded, logs, server)::run);
                 if (server.awaitOpen(stop, reason -> out.println("Not serving yet: " + reason))) {
@@ -131,7 +136,7 @@ final class ServerCommand {
             out.println("Stopped");
             return ServerExitCode.DONE;
         } catch (IOException | RuntimeException e) {
-            return failed(e, config.server());
+            return failed(e, config);
         } finally {
             logs.stop();
         }
@@ -142,7 +147,7 @@ final class ServerCommand {
         try {
             var notes = server.node().database().recoveryNotes();
             out.println("Recovery: " + (notes.isEmpty() ? "nothing to recover" : String.join("; ", notes)));
-            administered = !config.auth().enabled()
+            administered = !config.get(AuthSettings.ENABLED)
                     || server.node().principals().list().stream().anyMatch(Principal::isAdmin);
         } catch (CorruptionException e) {
             // A damaged ledger is served for reading, which the warning below explains. The entry of an admin may be in
@@ -164,18 +169,18 @@ final class ServerCommand {
                                 + (cluster.leader().isEmpty() ? "no leader now" : cluster.leader() + " leads")
                         : "Cluster: none, this node is alone (" + cluster.nodeId() + ")");
         out.println("TLS: " + (certificates == null ? "off" : certificates.description()));
-        if (config.redis().enabled()) {
-            out.println("Redis protocol: port " + config.redis().port());
+        if (config.speaksRedis()) {
+            out.println("Redis protocol: port " + config.get(RedisSettings.PORT));
         }
-        out.println("Authentication: " + (config.auth().enabled() ? "on" : "off"));
-        if (config.auth().enabled() && !administered) {
+        out.println("Authentication: " + (config.get(AuthSettings.ENABLED) ? "on" : "off"));
+        if (config.get(AuthSettings.ENABLED) && !administered) {
             err.println("Warning: authentication is on, but there is no admin: "
                     + (server.isClustered()
                             ? "start one member without authentication, and create one with 'blockdb-cli --url URL"
                             : "stop the server, and create one with 'blockdb-cli -d DIR")
                     + " auth add-principal NAME --role admin' and 'auth set-password NAME'");
         }
-        String host = config.server().host();
+        String host = config.get(ServerSettings.HOST);
         out.println(
                 "BlockDB server listening on " + (host.contains(":") ? "[" + host + "]" : host) + ":" + server.port());
     }
@@ -203,12 +208,13 @@ final class ServerCommand {
         return code;
     }
 
-    private int failed(Exception thrown, ServerConfig.@Nullable Server address) {
-        for (Throwable cause = thrown; cause != null && address != null; cause = cause.getCause()) {
+    private int failed(Exception thrown, @Nullable ServerConfig config) {
+        for (Throwable cause = thrown; cause != null && config != null; cause = cause.getCause()) {
             if (cause instanceof BindException || cause instanceof UnresolvedAddressException) {
                 return fail(
                         ServerExitCode.COULD_NOT,
-                        "cannot listen on " + address.host() + ":" + address.port() + ": " + cause.getMessage());
+                        "cannot listen on " + config.get(ServerSettings.HOST) + ":" + config.get(ServerSettings.PORT)
+                                + ": " + cause.getMessage());
             }
         }
         if (thrown instanceof CorruptionException) {

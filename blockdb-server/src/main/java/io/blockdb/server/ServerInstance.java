@@ -6,9 +6,11 @@ import io.blockdb.db.Timings;
 import io.blockdb.io.Environment;
 import io.blockdb.server.anchors.AnchorScheduler;
 import io.blockdb.server.anchors.WitnessSetup;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.FileDescriptorBudget;
 import io.blockdb.server.config.NetworkExposure;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.feed.FeedLimits;
 import io.blockdb.server.grpc.GrpcServer;
@@ -28,6 +30,7 @@ import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.security.tls.Certificates;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.InstantSource;
@@ -60,7 +63,7 @@ record ServerInstance(
     /** Listens for HTTP, and returns while the database is still being opened. */
     static ServerInstance start(ServerConfig config, @Nullable Certificates certificates, Environment environment)
             throws IOException {
-        WitnessSetup witnesses = new WitnessSetup(config.witnessing(), environment);
+        WitnessSetup witnesses = new WitnessSetup(config, environment);
         try {
             return start(config, certificates, environment, witnesses);
         } catch (IOException | RuntimeException | Error e) {
@@ -87,7 +90,7 @@ record ServerInstance(
                 startNode(config, handles.options(config).withTimings(timings).withEnvironment(environment));
         MemoryBudget memory = MemoryBudget.ofHeap();
         Metrics metrics = new Metrics(node, timings, warnings, Version.number());
-        Feed feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
+        Feed feed = Feed.of(node, FeedLimits.of(config), memory);
         feed.bindTo(metrics);
         BackupTask backup = new BackupTask(node, config);
         backup.bindTo(metrics, warnings);
@@ -103,12 +106,17 @@ record ServerInstance(
             }
             AnchorScheduler anchors = new AnchorScheduler(config, node, environment, witnesses.anchors());
             anchors.bindTo(metrics, warnings);
-            CallerAuthenticator authenticator = new CallerAuthenticator(config.auth(), node, Clocks.steady(), clock);
+            CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.steady(), clock);
             MonitoringSources monitoring =
                     new MonitoringSources(metrics, warnings, anchors, Version.number(), System.nanoTime());
-            OpenTransactions transactions = new OpenTransactions(node, config.limits(), memory);
+            OpenTransactions transactions = new OpenTransactions(node, config, memory);
             LedgerServices ledgers = LedgerServices.of(
-                    node, anchors, clock, warnings, config.database().backupDir(), backup);
+                    node,
+                    anchors,
+                    clock,
+                    warnings,
+                    config.get(DatabaseSettings.BACKUP_DIR).orElse(null),
+                    backup);
             SharedPortResources traffic = SharedPortResources.of(config, metrics);
             GrpcServer grpc = new GrpcServer(
                     config,
@@ -129,7 +137,7 @@ record ServerInstance(
                             traffic,
                             monitoring,
                             clock)
-                    .server(certificates, List.of(), config.server().enableGrpc() ? grpc : null)
+                    .server(certificates, List.of(), config.get(ServerSettings.ENABLE_GRPC) ? grpc : null)
                     .start();
             anchors.start();
             return new ServerInstance(
@@ -159,21 +167,20 @@ record ServerInstance(
 
     /** A member of a cluster, or a node that is alone: then Raft is not even loaded. */
     private static Node startNode(ServerConfig config, Options options) throws IOException {
-        if (config.cluster().clustered()) {
+        if (config.clustered()) {
             return MemberNode.start(config, options);
         }
-        if (Files.exists(config.database().dataDir().resolve("shards"))) {
+        if (Files.exists(config.get(DatabaseSettings.DATA_DIR).resolve("shards"))) {
             throw new IOException(
-                    config.database().dataDir()
+                    config.get(DatabaseSettings.DATA_DIR)
                             + " belongs to a cluster with shards: set shards in [cluster] as it was when the cluster was created");
         }
-        ServerConfig.Server address = config.server();
         return EmbeddedNode.start(
-                config.database().dataDir(),
+                config.get(DatabaseSettings.DATA_DIR),
                 options,
-                config.cluster().nodeId(),
-                address.host() + ":" + address.port(),
-                config.database().diskWatermark());
+                config.get(ClusterSettings.NODE_ID),
+                config.get(ServerSettings.HOST) + ":" + config.get(ServerSettings.PORT),
+                config.get(DatabaseSettings.DISK_WATERMARK));
     }
 
     private static double expiry(@Nullable Certificates shown) {

@@ -16,6 +16,7 @@ import ch.qos.logback.core.util.Duration;
 import ch.qos.logback.core.util.FileSize;
 import io.blockdb.server.config.LogFormat;
 import io.blockdb.server.config.LogLevels;
+import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.AuditTrail;
 import java.io.IOException;
@@ -71,31 +72,30 @@ final class ServerLogging {
      * @param auditFile file for the audit trail of refused requests; null: the log
      * @throws IOException if a file cannot be written
      */
-    static ServerLogging start(ServerConfig.Logging settings, @Nullable Path auditFile) throws IOException {
+    static ServerLogging start(ServerConfig config, @Nullable Path auditFile) throws IOException {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
-        Path file = settings.file();
+        Path file = config.get(LoggingSettings.FILE).orElse(null);
         context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME)
-                .addAppender(started(context, settings, file, "logging.file"));
+                .addAppender(started(context, config, file, "logging.file"));
         if (auditFile != null) {
             Logger audit = context.getLogger(AuditTrail.LOGGER);
-            audit.addAppender(started(context, settings, auditFile, "auth.audit_file"));
+            audit.addAppender(started(context, config, auditFile, "auth.audit_file"));
             audit.setAdditive(false);
         }
         ServerLogging logs = new ServerLogging(context, auditFile != null);
-        logs.levels(settings.level());
+        logs.levels(config.get(LoggingSettings.LEVEL));
         return logs;
     }
 
     private static OutputStreamAppender<ILoggingEvent> started(
-            LoggerContext context, ServerConfig.Logging settings, @Nullable Path file, String setting)
-            throws IOException {
+            LoggerContext context, ServerConfig config, @Nullable Path file, String setting) throws IOException {
         OutputStreamAppender<ILoggingEvent> appender =
-                file == null ? console(context) : file(context, file.toAbsolutePath(), settings);
+                file == null ? console(context) : file(context, file.toAbsolutePath(), config);
         appender.setContext(context);
-        appender.setEncoder(encoder(context, settings.format()));
+        appender.setEncoder(encoder(context, config.get(LoggingSettings.FORMAT)));
         appender.start();
         if (!appender.isStarted()) {
             throw new IOException(setting + ": " + file + " cannot be written" + cause(context));
@@ -110,20 +110,20 @@ final class ServerLogging {
         return appender;
     }
 
-    private static OutputStreamAppender<ILoggingEvent> file(
-            LoggerContext context, Path file, ServerConfig.Logging settings) throws IOException {
+    private static OutputStreamAppender<ILoggingEvent> file(LoggerContext context, Path file, ServerConfig config)
+            throws IOException {
         Path directory = file.getParent();
         if (directory != null) {
             Files.createDirectories(directory);
         }
         RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
         appender.setFile(file.toString());
-        LogRollingPolicy kept = new LogRollingPolicy(file, settings.filesKept());
+        LogRollingPolicy kept = new LogRollingPolicy(file, config.get(LoggingSettings.FILES_KEPT));
         kept.start();
         SizeBasedTriggeringPolicy<ILoggingEvent> full = new SizeBasedTriggeringPolicy<>();
         full.setContext(context);
         full.setCheckIncrement(SIZE_CHECKED_EVERY);
-        full.setMaxFileSize(new FileSize(settings.fileSize()));
+        full.setMaxFileSize(new FileSize(config.get(LoggingSettings.FILE_SIZE)));
         full.start();
         appender.setRollingPolicy(kept);
         appender.setTriggeringPolicy(full);

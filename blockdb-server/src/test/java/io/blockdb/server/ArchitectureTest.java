@@ -114,6 +114,7 @@ class ArchitectureTest {
             "io.blockdb.evidence",
             "io.blockdb.proof",
             "io.blockdb.service",
+            "io.blockdb.settings",
             "io.blockdb.tls",
             "io.blockdb.witness",
             "io.blockdb.signers",

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +58,9 @@ class JoinFilesTest {
     void joinWithABlockContinues() throws IOException {
         write(SEGMENT, "cluster");
         files.recover();
-        assertEquals(ADDRESS, files.applyTo(ServerConfig.defaults()).cluster().join());
+        assertEquals(
+                ADDRESS,
+                files.applyTo(ServerConfig.defaults()).get(ClusterSettings.JOIN).orElseThrow());
         assertEquals("cluster", Files.readString(root.resolve(SEGMENT)));
         assertEquals("own", Files.readString(root.resolve("raft/before-join/" + SEGMENT)));
     }
@@ -76,7 +79,7 @@ class JoinFilesTest {
         files.recover();
         assertEquals("own", Files.readString(root.resolve(SEGMENT)));
         assertEquals("own", Files.readString(root.resolve("keys/ANCHOR")));
-        assertFalse(files.applyTo(ServerConfig.defaults()).cluster().clustered());
+        assertFalse(files.applyTo(ServerConfig.defaults()).clustered());
         assertFalse(Files.exists(root.resolve("raft/PEER")));
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.util.ContextInitializer;
+import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.AuditTrail;
 import io.blockdb.server.security.RequestMetadata;
@@ -119,7 +120,7 @@ class ServerLoggingTest {
                 ServerLogging.start(settings(Map.of("logging.level", "warn,io.blockdb.test.sub=trace")), null);
         LOG.info("no");
         LoggerFactory.getLogger("io.blockdb.test.sub.deep").trace("one");
-        logs.levels(ServerConfig.of(Map.of("logging.level", "info")).logging().level());
+        logs.levels(ServerConfig.of(Map.of("logging.level", "info")).get(LoggingSettings.LEVEL));
         LOG.info("two");
         LoggerFactory.getLogger("io.blockdb.test.sub.deep").trace("no");
         LoggerFactory.getLogger("org.eclipse.jetty.x").info("of interest to nobody else");
@@ -173,10 +174,10 @@ class ServerLoggingTest {
         assertThrows(IOException.class, () -> ServerLogging.start(settings(Map.of()), null));
     }
 
-    private ServerConfig.Logging settings(Map<String, String> more) {
+    private ServerConfig settings(Map<String, String> more) {
         Map<String, String> settings = new HashMap<>(more);
         settings.put("logging.file", temp.resolve("logs/server.log").toString());
-        return ServerConfig.of(settings).logging();
+        return ServerConfig.of(settings);
     }
 
     private List<String> lines() throws IOException {

@@ -94,7 +94,7 @@ class TlsTest {
             assertEquals(first.certificate(), get(server, client, "TLSv1.3").certificate());
 
             write(second);
-            server.reload(Certificates.read(config.tls(), Instant.now()));
+            server.reload(Certificates.read(config, Instant.now()));
 
             assertEquals(second.certificate(), get(server, client, "TLSv1.3").certificate());
             assertEquals(second.certificate().getNotAfter().toInstant().getEpochSecond(), expiry(server, client));

@@ -105,7 +105,7 @@ class HostedStoresTest {
             String token =
                     node.principals().createToken(admin.id(), "", 0, "").text().reveal();
             CallerAuthenticator authenticator = new CallerAuthenticator(
-                    ServerConfig.of(Map.of("auth.enabled", "true")).auth(), node, InstantSource.system());
+                    ServerConfig.of(Map.of("auth.enabled", "true")), node, InstantSource.system());
             RequestMetadata facts = new RequestMetadata("1", "GET", "/", "127.0.0.1", "Bearer " + token);
             store = authenticator
                     .guard(facts, authenticator.admit(facts, false), Runnable::run)

@@ -5,13 +5,18 @@ import io.blockdb.anchors.AnchoredCheckpoint;
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.io.Environment;
+import io.blockdb.server.config.AnchorSettings;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
 import io.blockdb.service.Task;
+import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.tls.PemFile;
 import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,13 +51,13 @@ public final class AnchorScheduler implements AutoCloseable {
      */
     public AnchorScheduler(ServerConfig config, Node node, Environment environment, List<Anchor> further)
             throws IOException {
-        List<Anchor> anchors = new ArrayList<>(configured(config.anchors(), environment));
+        List<Anchor> anchors = new ArrayList<>(configured(config, environment));
         anchors.addAll(further);
-        Duration interval = config.anchors().interval();
+        Duration interval = config.get(AnchorSettings.INTERVAL);
         this.lookNanos = Math.min(LOOK_NANOS, interval.toNanos());
-        this.ledgers = IntStream.range(0, config.cluster().shards())
+        this.ledgers = IntStream.range(0, config.get(ClusterSettings.SHARDS))
                 .mapToObj(shard -> new AnchoredLedger(
-                        shard, node, environment, config.database().dataDir(), interval, anchors))
+                        shard, node, environment, config.get(DatabaseSettings.DATA_DIR), interval, anchors))
                 .toList();
         node.answerAbout(AnchorUpdate.TOPIC, this::answerMember);
         if (!anchors.isEmpty()) {
@@ -69,20 +74,20 @@ public final class AnchorScheduler implements AutoCloseable {
         }
     }
 
-    private static List<Anchor> configured(ServerConfig.Anchors settings, Environment environment) throws IOException {
+    private static List<Anchor> configured(ServerConfig config, Environment environment) throws IOException {
         List<Anchor> anchors = new ArrayList<>();
-        String url = settings.bucket();
+        String url = config.get(AnchorSettings.BUCKET).orElse(null);
         if (url != null) {
             Bucket bucket = Buckets.open(url, System.getenv());
-            anchors.add(new ObjectLockAnchor(bucket, url, settings.bucketLock(), environment.clock()));
+            anchors.add(new ObjectLockAnchor(bucket, url, config.get(AnchorSettings.BUCKET_LOCK), environment.clock()));
         }
-        if (settings.stampUrl() != null && settings.stampCa() != null) {
-            anchors.add(new TimeStampAnchor(
-                    settings.stampUrl(), PemFile.read(settings.stampCa()).certificates()));
+        URI authority = config.get(AnchorSettings.STAMP_URL).orElse(null);
+        if (authority != null) {
+            Path root = config.get(AnchorSettings.STAMP_CA).orElseThrow();
+            anchors.add(new TimeStampAnchor(authority, PemFile.read(root).certificates()));
         }
-        if (settings.webhook() != null) {
-            anchors.add(new WebhookAnchor(settings.webhook(), settings.webhookToken()));
-        }
+        String token = config.get(AnchorSettings.WEBHOOK_TOKEN).orElse(null);
+        config.get(AnchorSettings.WEBHOOK).ifPresent(hook -> anchors.add(new WebhookAnchor(hook, token)));
         return anchors;
     }
 

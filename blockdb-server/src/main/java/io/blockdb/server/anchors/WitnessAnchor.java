@@ -7,7 +7,7 @@ import io.blockdb.proof.MalformedException;
 import io.blockdb.proof.NoteSigner;
 import io.blockdb.proof.ProofException;
 import io.blockdb.proof.SignedNote;
-import io.blockdb.server.config.WitnessConfig;
+import io.blockdb.server.config.RemoteWitness;
 import io.blockdb.witness.AddCheckpointRequest;
 import io.blockdb.witness.AddCheckpointResponse;
 import java.io.IOException;
@@ -21,12 +21,12 @@ final class WitnessAnchor implements Anchor {
     /** The witness's size is learned from its first answer. Another leader may change it once more. */
     private static final int ATTEMPTS = 3;
 
-    private final WitnessConfig.Remote witness;
+    private final RemoteWitness witness;
     private final Function<String, NoteSigner> submissionKeys;
     private final HttpPostClient post;
 
     /** @param submissionKeys gives the submission key of an origin */
-    WitnessAnchor(WitnessConfig.Remote witness, Function<String, NoteSigner> submissionKeys) {
+    WitnessAnchor(RemoteWitness witness, Function<String, NoteSigner> submissionKeys) {
         this.witness = witness;
         this.submissionKeys = submissionKeys;
         this.post = new HttpPostClient(URI.create(witness.prefix().toString().replaceFirst("/*$", "/add-checkpoint")));

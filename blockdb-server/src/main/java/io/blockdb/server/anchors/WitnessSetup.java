@@ -5,8 +5,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.blockdb.io.Environment;
 import io.blockdb.proof.NoteKey;
 import io.blockdb.proof.NoteSigner;
+import io.blockdb.server.config.AnchorSettings;
 import io.blockdb.server.config.FileErrorText;
-import io.blockdb.server.config.WitnessConfig;
+import io.blockdb.server.config.RemoteWitness;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.WitnessSettings;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
 import io.blockdb.witness.Witness;
@@ -26,17 +29,23 @@ import org.jspecify.annotations.Nullable;
 public final class WitnessSetup implements Closeable {
     private static final int FILE_MAX = 4096;
 
-    private final WitnessConfig settings;
+    private final List<RemoteWitness> witnesses;
     private final @Nullable String secret;
     private final @Nullable Witness own;
 
     /** @throws IOException if the secret or the witness's directory cannot be used */
-    public WitnessSetup(WitnessConfig settings, Environment environment) throws IOException {
-        Path secretFile = settings.submissionSecretFile();
-        Path directory = settings.directory();
-        this.settings = settings;
+    public WitnessSetup(ServerConfig config, Environment environment) throws IOException {
+        Path secretFile = config.get(AnchorSettings.SUBMISSION_SECRET_FILE).orElse(null);
+        String name = config.get(WitnessSettings.NAME).orElse(null);
+        this.witnesses = config.get(AnchorSettings.WITNESSES);
         this.secret = secretFile == null ? null : secret(secretFile);
-        this.own = directory == null ? null : Witness.open(environment, directory, settings.name(), settings.logs());
+        this.own = name == null
+                ? null
+                : Witness.open(
+                        environment,
+                        config.get(WitnessSettings.DIRECTORY).orElseThrow(),
+                        name,
+                        config.get(WitnessSettings.LOGS));
     }
 
     private static String secret(Path file) throws IOException {
@@ -55,7 +64,7 @@ public final class WitnessSetup implements Closeable {
 
     /** An anchor for each witness of the settings. */
     public List<Anchor> anchors() {
-        return settings.witnesses().stream()
+        return witnesses.stream()
                 .<Anchor>map(witness -> new WitnessAnchor(witness, this::signer))
                 .toList();
     }

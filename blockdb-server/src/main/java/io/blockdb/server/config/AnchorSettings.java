@@ -1,56 +1,66 @@
 package io.blockdb.server.config;
 
+import static io.blockdb.settings.SettingTypes.PATH_OR_NONE;
+import static io.blockdb.settings.SettingTypes.list;
+import static io.blockdb.settings.SettingTypes.orNone;
+import static io.blockdb.settings.SettingTypes.parsed;
+import static io.blockdb.settings.SettingTypes.text;
+import static io.blockdb.settings.SettingTypes.time;
+
 import io.blockdb.bucket.Buckets;
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
+import io.blockdb.settings.SettingType;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
-/** The table {@code [anchors]}: where checkpoints are sent. */
-final class AnchorSettings {
-    private static final String SECTION = "anchors";
+/** The table {@code [anchors]} of the settings. */
+public final class AnchorSettings {
+    static final SettingTable TABLE = new SettingTable(
+            "anchors", "Checkpoints that others keep protect against the operator. See docs/anchors.md.");
 
-    static final Setting<Duration> INTERVAL = new Setting<>(
-            SECTION,
-            "interval",
-            SettingTypes.time(Duration.ofMillis(100), Duration.ofDays(1), null),
-            "5m",
-            "Shortest time between two checkpoints that go to the anchors. An idle database sends none.");
-    static final Setting<String> BUCKET = new Setting<>(
-            SECTION,
-            "bucket",
-            SettingTypes.text("s3://BUCKET/PREFIX, or \"\"", url -> url.isEmpty() || isBucket(url)),
-            "",
-            "A bucket with Object Lock, as s3://BUCKET/PREFIX. Credentials come from the usual variables and files of AWS.");
-    static final Setting<Duration> BUCKET_LOCK = new Setting<>(
-            SECTION,
-            "bucket_lock",
-            SettingTypes.time(Duration.ofDays(1), Duration.ofDays(36_500), null),
-            "365d",
-            "How long nobody can delete a checkpoint from the bucket, not even its owner.");
-    static final Setting<String> STAMP_URL =
-            new Setting<>(SECTION, "stamp_url", webAddress(), "", "Address of a time-stamping authority (RFC 3161).");
-    static final Setting<Optional<Path>> STAMP_CA = new Setting<>(
-            SECTION,
-            "stamp_ca",
-            SettingTypes.fileOrNone(),
-            "",
-            "PEM file with the root certificate of that authority. Each stamp is checked against it.");
-    static final Setting<String> WEBHOOK =
-            new Setting<>(SECTION, "webhook", webAddress(), "", "Address to which each checkpoint is posted as JSON.");
-    static final Setting<String> WEBHOOK_TOKEN = new Setting<>(
-                    SECTION,
+    private static final SettingType<Optional<URI>> WEB_ADDRESS = orNone(
+            parsed("an address that begins with https:// or http:// and has no password", AnchorSettings::webAddress));
+
+    public static final Setting<Duration> INTERVAL = TABLE.declare(
+                    "interval", time(Duration.ofMillis(100), Duration.ofDays(1)), "5m")
+            .help("Shortest time between two checkpoints that go to the anchors. An idle database sends none.");
+    public static final Setting<Optional<String>> BUCKET = TABLE.declare(
+                    "bucket", orNone(text("s3://BUCKET/PREFIX", AnchorSettings::isBucket)), "")
+            .outbound()
+            .help(
+                    "A bucket with Object Lock, as s3://BUCKET/PREFIX. Credentials come from the usual variables and files of AWS.");
+    public static final Setting<Duration> BUCKET_LOCK = TABLE.declare(
+                    "bucket_lock", time(Duration.ofDays(1), Duration.ofDays(36_500)), "365d")
+            .help("How long nobody can delete a checkpoint from the bucket, not even its owner.");
+    public static final Setting<Optional<URI>> STAMP_URL = TABLE.declare("stamp_url", WEB_ADDRESS, "")
+            .outbound()
+            .help("Address of a time-stamping authority (RFC 3161).");
+    public static final Setting<Optional<Path>> STAMP_CA = TABLE.declare("stamp_ca", PATH_OR_NONE, "")
+            .help("PEM file with the root certificate of that authority. Each stamp is checked against it.");
+    public static final Setting<Optional<URI>> WEBHOOK = TABLE.declare("webhook", WEB_ADDRESS, "")
+            .outbound()
+            .help("Address to which each checkpoint is posted as JSON.");
+    public static final Setting<Optional<String>> WEBHOOK_TOKEN = TABLE.declare(
                     "webhook_token",
-                    SettingTypes.text("printable ASCII without spaces", token -> token.matches("[!-~]*")),
-                    "",
-                    "Bearer token for the web hook.")
-            .asSecret();
-
-    static final List<Setting<?>> ALL =
-            List.of(INTERVAL, BUCKET, BUCKET_LOCK, STAMP_URL, STAMP_CA, WEBHOOK, WEBHOOK_TOKEN);
+                    orNone(text("printable ASCII without spaces", token -> token.matches("[!-~]*"))),
+                    "")
+            .secret()
+            .help("Bearer token for the web hook.");
+    public static final Setting<List<RemoteWitness>> WITNESSES = TABLE.declare(
+                    "witnesses", list("a list of witnesses, each \"KEY URL\"", RemoteWitness::parse), "")
+            .outbound()
+            .help(
+                    "Witnesses that cosign the checkpoints, each as its key, a space and its address. See docs/witnesses.md.");
+    public static final Setting<Optional<Path>> SUBMISSION_SECRET_FILE = TABLE.declare(
+                    "submission_secret_file", PATH_OR_NONE, "")
+            .help(
+                    "File with the secret behind the keys by which witnesses know the ledgers: openssl rand -hex 32.",
+                    "It is the same on all members, and never changes.");
 
     private AnchorSettings() {}
 
@@ -63,40 +73,16 @@ final class AnchorSettings {
         }
     }
 
-    private static SettingType<String> webAddress() {
-        return SettingTypes.text(
-                "an address that begins with https:// or http:// and has no password, or \"\"",
-                text -> text.isEmpty() || isWebAddress(text));
-    }
-
-    static boolean isWebAddress(String text) {
+    static Optional<URI> webAddress(String text) {
         try {
             URI address = new URI(text);
-            return text.matches("https?://.*")
+            boolean valid = text.matches("https?://.*")
                     && address.getHost() != null
                     && address.getUserInfo() == null
                     && address.getPort() <= 65_535;
+            return valid ? Optional.of(address) : Optional.empty();
         } catch (URISyntaxException e) {
-            return false;
+            return Optional.empty();
         }
-    }
-
-    static ServerConfig.Anchors config(SettingValues values) {
-        return new ServerConfig.Anchors(
-                values.get(INTERVAL),
-                orNull(values.get(BUCKET)),
-                values.get(BUCKET_LOCK),
-                address(values.get(STAMP_URL)),
-                values.get(STAMP_CA).orElse(null),
-                address(values.get(WEBHOOK)),
-                orNull(values.get(WEBHOOK_TOKEN)));
-    }
-
-    private static @Nullable String orNull(String text) {
-        return text.isEmpty() ? null : text;
-    }
-
-    private static @Nullable URI address(String text) {
-        return text.isEmpty() ? null : URI.create(text);
     }
 }

@@ -1,86 +1,47 @@
 package io.blockdb.server.config;
 
+import static io.blockdb.settings.SettingTypes.PATH_OR_NONE;
+import static io.blockdb.settings.SettingTypes.TRUE_OR_FALSE;
+import static io.blockdb.settings.SettingTypes.time;
+import static io.blockdb.settings.SettingTypes.whole;
+
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
-/** The table {@code [auth]}: authentication and lockout. */
-final class AuthSettings {
-    private static final String SECTION = "auth";
+/** The table {@code [auth]} of the settings. */
+public final class AuthSettings {
+    static final SettingTable TABLE = new SettingTable("auth", "Authentication and lockout.");
 
-    static final Setting<Boolean> ENABLED = new Setting<>(
-            SECTION,
-            "enabled",
-            SettingTypes.yesOrNo(),
-            "false",
-            "Whether callers must authenticate. Create the first admin on the machine itself, with",
-            "'blockdb-cli auth'.");
-    static final Setting<Boolean> REQUIRE_AUTH_FOR_READS = new Setting<>(
-            SECTION,
-            "require_auth_for_reads",
-            SettingTypes.yesOrNo(),
-            "true",
-            "Whether reads need authentication too. Ignored while authentication is off.");
-    static final Setting<Duration> SESSION_DURATION_HOURS = new Setting<>(
-            SECTION,
-            "session_duration_hours",
-            SettingTypes.time(Duration.ofMinutes(1), Duration.ofDays(365), Duration.ofHours(1)),
-            "24",
-            "Hours that a login lasts.");
-    static final Setting<Integer> PASSWORD_ROUNDS = new Setting<>(
-            SECTION,
-            "password_rounds",
-            SettingTypes.whole(100_000, 100_000_000),
-            "600000",
-            "PBKDF2-HMAC-SHA256 iterations for passwords set from now on. More make each guess more expensive.");
-    static final Setting<Integer> LOCKOUT_FAILURES = new Setting<>(
-            SECTION,
-            "lockout_failures",
-            SettingTypes.whole(1, 1000),
-            "5",
-            "Failed logins in a row after which a principal is locked out for a while.");
-    static final Setting<Duration> LOCKOUT_TIME = new Setting<>(
-            SECTION,
-            "lockout_time",
-            SettingTypes.time(Duration.ofSeconds(1), Duration.ofDays(1), null),
-            "30s",
-            "Length of the first lockout. Each further failure doubles it.");
-    static final Setting<Duration> LOCKOUT_TIME_MAX = new Setting<>(
-            SECTION,
-            "lockout_time_max",
-            SettingTypes.time(Duration.ofSeconds(1), Duration.ofDays(7), null),
-            "15m",
-            "Longest lockout.");
-    static final Setting<Optional<Path>> AUDIT_FILE = new Setting<>(
-            SECTION,
-            "audit_file",
-            SettingTypes.fileOrNone(),
-            "",
-            "File for the audit trail of refused requests, one line each. \"\" writes them to the log. The file is rotated",
-            "as logging.file_size and logging.files_kept say.");
-
-    static final List<Setting<?>> ALL = List.of(
-            ENABLED,
-            REQUIRE_AUTH_FOR_READS,
-            SESSION_DURATION_HOURS,
-            PASSWORD_ROUNDS,
-            LOCKOUT_FAILURES,
-            LOCKOUT_TIME,
-            LOCKOUT_TIME_MAX,
-            AUDIT_FILE);
+    public static final Setting<Boolean> ENABLED = TABLE.declare("enabled", TRUE_OR_FALSE, "false")
+            .help(
+                    "Whether callers must authenticate. Create the first admin on the machine itself, with",
+                    "'blockdb-cli auth'.");
+    public static final Setting<Boolean> REQUIRE_AUTH_FOR_READS = TABLE.declare(
+                    "require_auth_for_reads", TRUE_OR_FALSE, "true")
+            .help("Whether reads need authentication too. Ignored while authentication is off.");
+    public static final Setting<Duration> SESSION_DURATION = TABLE.declare(
+                    "session_duration_hours",
+                    time(Duration.ofMinutes(1), Duration.ofDays(365), Duration.ofHours(1)),
+                    "24")
+            .help("Hours that a login lasts.");
+    public static final Setting<Integer> PASSWORD_ROUNDS = TABLE.declare(
+                    "password_rounds", whole(100_000, 100_000_000), "600000")
+            .help("PBKDF2-HMAC-SHA256 iterations for passwords set from now on. More make each guess more expensive.");
+    public static final Setting<Integer> LOCKOUT_FAILURES = TABLE.declare("lockout_failures", whole(1, 1000), "5")
+            .help("Failed logins in a row after which a principal is locked out for a while.");
+    public static final Setting<Duration> LOCKOUT_TIME = TABLE.declare(
+                    "lockout_time", time(Duration.ofSeconds(1), Duration.ofDays(1)), "30s")
+            .help("Length of the first lockout. Each further failure doubles it.");
+    public static final Setting<Duration> LOCKOUT_TIME_MAX = TABLE.declare(
+                    "lockout_time_max", time(Duration.ofSeconds(1), Duration.ofDays(7)), "15m")
+            .help("Longest lockout.");
+    public static final Setting<Optional<Path>> AUDIT_FILE = TABLE.declare("audit_file", PATH_OR_NONE, "")
+            .help(
+                    "File for the audit trail of refused requests, one line each. \"\" writes them to the log. The file is rotated",
+                    "as logging.file_size and logging.files_kept say.");
 
     private AuthSettings() {}
-
-    static ServerConfig.Auth config(SettingValues values) {
-        return new ServerConfig.Auth(
-                values.get(ENABLED),
-                values.get(REQUIRE_AUTH_FOR_READS),
-                values.get(SESSION_DURATION_HOURS),
-                values.get(PASSWORD_ROUNDS),
-                values.get(LOCKOUT_FAILURES),
-                values.get(LOCKOUT_TIME),
-                values.get(LOCKOUT_TIME_MAX),
-                values.get(AUDIT_FILE).orElse(null));
-    }
 }

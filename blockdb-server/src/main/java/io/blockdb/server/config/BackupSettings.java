@@ -1,49 +1,48 @@
 package io.blockdb.server.config;
 
+import static io.blockdb.settings.SettingTypes.ANY_TEXT;
+import static io.blockdb.settings.SettingTypes.orNone;
+import static io.blockdb.settings.SettingTypes.time;
+
 import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.io.UserPath;
+import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
+import io.blockdb.settings.SettingValues;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The table {@code [backup]}: the continuous backup. */
-final class BackupSettings {
-    private static final String SECTION = "backup";
+/** The table {@code [backup]} of the settings. */
+public final class BackupSettings {
+    static final SettingTable TABLE = new SettingTable("backup", "The continuous backup.");
 
     /** Any text, because the message about a wrong value would repeat a secret in it. {@link #problem} checks it. */
-    static final Setting<String> URL = new Setting<>(
-                    SECTION,
-                    "url",
-                    SettingTypes.text("s3://BUCKET/PREFIX or a directory", text -> true),
-                    "",
+    public static final Setting<Optional<String>> URL = TABLE.declare("url", orNone(ANY_TEXT), "")
+            .flag("--backup-url")
+            .outbound()
+            .help(
                     "Where new blocks are copied: \"s3://bucket/prefix\" or a directory. \"\" turns the backup off. Give",
                     "all members of a cluster the same. Credentials come from AWS_ACCESS_KEY_ID and",
-                    "AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.")
-            .flag("--backup-url");
+                    "AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials.");
 
-    static final Setting<Duration> INTERVAL = new Setting<>(
-            SECTION,
-            "interval",
-            SettingTypes.time(Duration.ofMillis(10), Duration.ofMinutes(5), null),
-            "2s",
-            "Time between two uploads while there are new blocks. Each writes at least two objects.");
-    static final Setting<Duration> LOCK = new Setting<>(
-            SECTION,
-            "lock",
-            SettingTypes.time(Duration.ZERO, Duration.ofDays(36_500), null),
-            "0s",
-            "How long nobody can delete a new object (S3 Object Lock), such as \"365d\". Erasable values are never locked.");
-
-    static final List<Setting<?>> ALL = List.of(URL, INTERVAL, LOCK);
+    public static final Setting<Duration> INTERVAL = TABLE.declare(
+                    "interval", time(Duration.ofMillis(10), Duration.ofMinutes(5)), "2s")
+            .help("Time between two uploads while there are new blocks. Each writes at least two objects.");
+    public static final Setting<Duration> LOCK = TABLE.declare(
+                    "lock", time(Duration.ZERO, Duration.ofDays(36_500)), "0s")
+            .help(
+                    "How long nobody can delete a new object (S3 Object Lock), such as \"365d\". Erasable values are never locked.");
 
     private BackupSettings() {}
 
     /** What is wrong with the URL, or null. */
     static @Nullable String problem(SettingValues values) {
-        String url = values.get(URL);
+        String url = values.get(URL).orElse("");
         if (url.isEmpty()) {
             return null;
         }
@@ -64,11 +63,7 @@ final class BackupSettings {
     }
 
     /** @param variables those of the environment, which have the credentials */
-    static ServerConfig.Backup config(SettingValues values, Map<String, String> variables) {
-        String url = values.get(URL);
-        Bucket bucket = url.isEmpty()
-                ? null
-                : Buckets.open(Buckets.isUrl(url) ? url : UserPath.of(url).toString(), variables);
-        return new ServerConfig.Backup(bucket, values.get(INTERVAL), values.get(LOCK));
+    static Bucket bucket(String url, Map<String, String> variables) {
+        return Buckets.open(Buckets.isUrl(url) ? url : UserPath.of(url).toString(), variables);
     }
 }

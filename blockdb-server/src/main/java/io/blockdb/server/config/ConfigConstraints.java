@@ -1,15 +1,20 @@
 package io.blockdb.server.config;
 
+import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.settings.Setting;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
 /** Rules that involve more than one setting. */
 final class ConfigConstraints {
+    /** A checkpoint has room for 64 lines, and the members need some. */
+    private static final int WITNESSES_MAX = 32;
+
     private ConfigConstraints() {}
 
     /** Adds a complaint for each rule that is broken. */
-    static void check(SettingValues values, ConfigErrors errors) {
+    static void check(GivenValues values, ConfigErrors errors) {
         tls(values, errors);
         if (values.get(ClusterSettings.HEARTBEAT_INTERVAL)
                         .multipliedBy(2)
@@ -30,7 +35,7 @@ final class ConfigConstraints {
                     "must be at most auth.lockout_time_max, which is " + values.print(AuthSettings.LOCKOUT_TIME_MAX));
         }
         if (!values.get(ClusterSettings.PEERS).isEmpty()
-                && !values.get(ClusterSettings.JOIN).isEmpty()) {
+                && values.get(ClusterSettings.JOIN).isPresent()) {
             add(values, errors, ClusterSettings.JOIN, "cannot be set together with cluster.peers");
         }
         String backup = BackupSettings.problem(values);
@@ -45,10 +50,44 @@ final class ConfigConstraints {
         }
         raftPort(values, errors);
         memberCertificate(values, errors);
-        WitnessSettings.check(values, errors);
+        witnesses(values, errors);
     }
 
-    private static void memberCertificate(SettingValues values, ConfigErrors errors) {
+    private static void witnesses(GivenValues values, ConfigErrors errors) {
+        List<RemoteWitness> witnesses = values.get(AnchorSettings.WITNESSES);
+        if (!witnesses.isEmpty()
+                && values.get(AnchorSettings.SUBMISSION_SECRET_FILE).isEmpty()) {
+            add(
+                    values,
+                    errors,
+                    AnchorSettings.WITNESSES,
+                    "needs " + AnchorSettings.SUBMISSION_SECRET_FILE.path() + " as well");
+        }
+        long names =
+                witnesses.stream().map(each -> each.key().name()).distinct().count();
+        if (names < witnesses.size() || names > WITNESSES_MAX) {
+            add(values, errors, AnchorSettings.WITNESSES, "takes at most 32 witnesses, each with a name of its own");
+        }
+        Optional<Path> directory = values.get(WitnessSettings.DIRECTORY);
+        if (values.get(WitnessSettings.NAME).isPresent() && directory.isEmpty()) {
+            add(values, errors, WitnessSettings.NAME, "needs " + WitnessSettings.DIRECTORY.path() + " as well");
+        }
+        if (values.get(WitnessSettings.NAME).isEmpty()
+                && !values.get(WitnessSettings.LOGS).isEmpty()) {
+            add(values, errors, WitnessSettings.LOGS, "needs " + WitnessSettings.NAME.path() + " as well");
+        }
+        Path data = values.get(DatabaseSettings.DATA_DIR).toAbsolutePath().normalize();
+        if (directory.isPresent()
+                && directory.get().toAbsolutePath().normalize().startsWith(data)) {
+            add(
+                    values,
+                    errors,
+                    WitnessSettings.DIRECTORY,
+                    "must be outside the data directory, because a restored witness could sign a second history");
+        }
+    }
+
+    private static void memberCertificate(GivenValues values, ConfigErrors errors) {
         List<Setting<Optional<Path>>> files =
                 List.of(ClusterSettings.CERTIFICATE, ClusterSettings.KEY, ClusterSettings.CA);
         Setting<?> given = files.stream()
@@ -63,16 +102,16 @@ final class ConfigConstraints {
                 add(values, errors, given, "needs " + file.path() + " as well");
             }
         }
-        if (!values.get(ClusterSettings.SECRET).isEmpty()
+        if (values.get(ClusterSettings.SECRET).isPresent()
                 || values.get(ClusterSettings.SECRET_FILE).isPresent()) {
             add(values, errors, given, "cannot be set together with CLUSTER_SECRET or cluster.secret_file");
         }
     }
 
     /** The other members must know both ports of this one, so the system cannot choose them. */
-    private static void raftPort(SettingValues values, ConfigErrors errors) {
+    private static void raftPort(GivenValues values, ConfigErrors errors) {
         boolean clustered = !values.get(ClusterSettings.PEERS).isEmpty()
-                || !values.get(ClusterSettings.JOIN).isEmpty()
+                || values.get(ClusterSettings.JOIN).isPresent()
                 || values.get(ClusterSettings.SHARDS) > 1;
         int port = values.get(ServerSettings.PORT);
         if (clustered && port == 0) {
@@ -87,27 +126,27 @@ final class ConfigConstraints {
         }
     }
 
-    private static void tls(SettingValues values, ConfigErrors errors) {
-        boolean certificate = values.get(ServerSettings.CERTIFICATE).isPresent();
-        if (certificate != values.get(ServerSettings.KEY).isPresent()) {
-            Setting<?> there = certificate ? ServerSettings.CERTIFICATE : ServerSettings.KEY;
+    private static void tls(GivenValues values, ConfigErrors errors) {
+        boolean certificate = values.get(TlsSettings.CERTIFICATE).isPresent();
+        if (certificate != values.get(TlsSettings.KEY).isPresent()) {
+            Setting<?> there = certificate ? TlsSettings.CERTIFICATE : TlsSettings.KEY;
             String missing = certificate ? "tls.key" : "tls.certificate";
             add(values, errors, there, "needs " + missing + " as well");
         }
-        Optional<?> authority = values.get(ServerSettings.CLIENT_CA);
-        if (values.get(ServerSettings.CLIENT_AUTH) != ClientAuth.NONE && authority.isEmpty()) {
+        Optional<?> authority = values.get(TlsSettings.CLIENT_CA);
+        if (values.get(TlsSettings.CLIENT_AUTH) != ClientAuth.NONE && authority.isEmpty()) {
             add(
                     values,
                     errors,
-                    ServerSettings.CLIENT_AUTH,
+                    TlsSettings.CLIENT_AUTH,
                     "needs tls.client_ca, the certificate authorities that issue client certificates");
         }
-        if (values.get(ServerSettings.CLIENT_AUTH) != ClientAuth.NONE && !certificate) {
-            add(values, errors, ServerSettings.CLIENT_AUTH, "needs TLS: set tls.certificate and tls.key");
+        if (values.get(TlsSettings.CLIENT_AUTH) != ClientAuth.NONE && !certificate) {
+            add(values, errors, TlsSettings.CLIENT_AUTH, "needs TLS: set tls.certificate and tls.key");
         }
     }
 
-    static void add(SettingValues values, ConfigErrors errors, Setting<?> setting, String what) {
+    private static void add(GivenValues values, ConfigErrors errors, Setting<?> setting, String what) {
         errors.add(values.origin(setting).where(), setting.path() + " " + what);
     }
 }

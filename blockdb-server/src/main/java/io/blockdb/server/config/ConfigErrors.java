@@ -1,6 +1,7 @@
 package io.blockdb.server.config;
 
 import io.blockdb.base.Spelling;
+import io.blockdb.settings.Setting;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -29,14 +30,6 @@ final class ConfigErrors {
                     .orElse(null);
         }
         add(where, "unknown setting '" + path + "'" + (nearest == null ? "" : " (did you mean '" + nearest + "'?)"));
-    }
-
-    /** Adds that a setting does not accept a value. */
-    void addInvalidValue(String where, Setting<?> setting, String found) {
-        add(
-                where,
-                setting.path() + " must be " + setting.kind().expected()
-                        + (setting.secret() ? "" : ", found " + found));
     }
 
     boolean isEmpty() {

@@ -2,6 +2,7 @@ package io.blockdb.server.config;
 
 import io.blockdb.base.Spelling;
 import io.blockdb.io.UserPath;
+import io.blockdb.settings.Setting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -48,7 +49,7 @@ public final class ConfigReader {
      * @throws IOException if the file cannot be read
      */
     public LoadedConfig read() throws ConfigException, IOException {
-        SettingValues values = new SettingValues();
+        GivenValues values = new GivenValues();
         ConfigErrors errors = new ConfigErrors();
         List<String> notes = new ArrayList<>();
         for (Setting<?> setting : Settings.ALL) {
@@ -85,9 +86,9 @@ public final class ConfigReader {
         return ConfigText.shipped();
     }
 
-    private void fromEnvironment(Setting<?> setting, SettingValues values, ConfigErrors errors, List<String> notes) {
+    private void fromEnvironment(Setting<?> setting, GivenValues values, ConfigErrors errors, List<String> notes) {
         String taken = null;
-        for (String variable : setting.environment()) {
+        for (String variable : setting.serverVariables()) {
             String text = environment.getOrDefault(variable, "");
             if (text.isEmpty()) {
                 continue;
@@ -108,7 +109,7 @@ public final class ConfigReader {
         Map<String, String> known = new TreeMap<>();
         known.put(FILE_VARIABLE.substring(PREFIX.length()), FILE_VARIABLE);
         for (Setting<?> setting : Settings.ALL) {
-            for (String variable : setting.environment()) {
+            for (String variable : setting.serverVariables()) {
                 known.put(variable.substring(PREFIX.length()), variable);
             }
         }
@@ -142,19 +143,11 @@ public final class ConfigReader {
      * Refuses the settings that run a command, or send a token or data. A file that the user did not name may have come with
      * somebody else's data directory.
      */
-    private static void refuseOutboundSettings(SettingValues values, ConfigErrors errors) {
-        for (Setting<?> setting : List.of(
-                SignerSettings.SIGNER,
-                SignerSettings.PREVIOUS_SIGNER,
-                SignerSettings.VAULT_TOKEN_FILE,
-                SignerSettings.VAULT_CA,
-                AnchorSettings.BUCKET,
-                AnchorSettings.STAMP_URL,
-                AnchorSettings.WEBHOOK,
-                WitnessSettings.WITNESSES,
-                BackupSettings.URL)) {
+    private static void refuseOutboundSettings(GivenValues values, ConfigErrors errors) {
+        for (Setting<?> setting : Settings.ALL) {
             SettingOrigin origin = values.origin(setting);
-            if (origin.source() == SettingOrigin.Source.FILE
+            if (setting.outbound()
+                    && origin.source() == SettingOrigin.Source.FILE
                     && !List.of("\"\"", "[]").contains(values.print(setting))) {
                 errors.add(
                         origin.where(),

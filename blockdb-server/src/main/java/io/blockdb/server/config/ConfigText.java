@@ -1,9 +1,12 @@
 package io.blockdb.server.config;
 
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.tomlj.Toml;
 
 /** Writes settings as text: the default file, the shipped file, and the settings in force. */
 final class ConfigText {
@@ -19,19 +22,6 @@ final class ConfigText {
             "# A leading ~/ in a path is the home directory of the user that runs the server.",
             "# 'blockdb-server --check-config' finds mistakes in this file, '--print-config' shows which settings are in force.");
 
-    private static final Map<String, String> ABOUT = Map.ofEntries(
-            Map.entry("server", "Address and HTTP."),
-            Map.entry("tls", "Certificates. SIGHUP reloads the files."),
-            Map.entry("database", "The data directory and the storage engine."),
-            Map.entry("backup", "The continuous backup."),
-            Map.entry("auth", "Authentication and lockout."),
-            Map.entry("limits", "Limits on what a client can make the server store, read or wait for."),
-            Map.entry("logging", "What is logged, and where."),
-            Map.entry("anchors", "Checkpoints that others keep protect against the operator. See docs/anchors.md."),
-            Map.entry("witness", "This server as a witness for other logs. See docs/witnesses.md."),
-            Map.entry("cluster", "This node and its peers."),
-            Map.entry("redis", "The protocol of Redis."));
-
     private ConfigText() {}
 
     static String defaults() {
@@ -44,14 +34,14 @@ final class ConfigText {
 
     private static String file(Function<Setting<?>, String> value) {
         List<String> lines = new ArrayList<>(HEAD);
-        for (String section : Settings.sections()) {
+        for (SettingTable table : Settings.TABLES) {
             lines.add("");
-            lines.add("# " + ABOUT.get(section));
-            lines.add("[" + section + "]");
-            for (Setting<?> setting : Settings.ALL) {
-                if (setting.section().equals(section) && !setting.secret()) {
+            lines.add("# " + table.about());
+            lines.add("[" + table.name() + "]");
+            for (Setting<?> setting : table.settings()) {
+                if (!setting.secret()) {
                     lines.add("");
-                    setting.purpose().forEach(line -> lines.add("# " + line));
+                    setting.help().forEach(line -> lines.add("# " + line));
                     String also = also(setting);
                     if (!also.isEmpty()) {
                         lines.add("# Also " + also + ".");
@@ -74,17 +64,22 @@ final class ConfigText {
     }
 
     private static <T> String literal(Setting<T> setting, String text) {
-        return setting.kind().print().apply(SettingValues.standard(setting, text));
+        return toml(setting.type().toFile(setting.declared(text)));
     }
 
-    static String effective(SettingValues values) {
+    /** Writes text, a number, a boolean or a list as TOML. */
+    static String toml(Object value) {
+        if (value instanceof List<?> list) {
+            return list.stream().map(ConfigText::toml).collect(Collectors.joining(", ", "[", "]"));
+        }
+        return value instanceof String text ? "\"" + Toml.tomlEscape(text) + "\"" : value.toString();
+    }
+
+    static String effective(GivenValues values) {
         List<String> lines = new ArrayList<>();
-        for (String section : Settings.sections()) {
-            lines.add((lines.isEmpty() ? "" : "\n") + "[" + section + "]");
-            for (Setting<?> setting : Settings.ALL) {
-                if (!setting.section().equals(section)) {
-                    continue;
-                }
+        for (SettingTable table : Settings.TABLES) {
+            lines.add((lines.isEmpty() ? "" : "\n") + "[" + table.name() + "]");
+            for (Setting<?> setting : table.settings()) {
                 SettingOrigin origin = values.origin(setting);
                 String text = values.print(setting);
                 if (text != null) {

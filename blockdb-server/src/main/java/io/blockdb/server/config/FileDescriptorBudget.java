@@ -2,6 +2,7 @@ package io.blockdb.server.config;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.blockdb.db.Options;
+import io.blockdb.settings.DatabaseSettings;
 import java.lang.management.ManagementFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -39,17 +40,17 @@ public record FileDescriptorBudget(long limit, int database, int connections, in
         long left = Math.max(shared / 2, shared - wanted);
         long files = Math.max(FILES_MIN, Math.min(filesWanted(config), left));
         long connections = Math.min(wanted, Math.max(CONNECTIONS_MIN, shared - files));
-        long redis = connections * (wanted - config.server().maxConnections()) / wanted;
+        long redis = connections * (wanted - config.get(ServerSettings.MAX_CONNECTIONS)) / wanted;
         return new FileDescriptorBudget(limit, (int) files, (int) (connections - redis), (int) redis);
     }
 
     private static long connectionsWanted(ServerConfig config) {
-        ServerConfig.Redis redis = config.redis();
-        return (long) config.server().maxConnections() + (redis.enabled() ? redis.maxConnections() : 0);
+        return (long) config.get(ServerSettings.MAX_CONNECTIONS)
+                + (config.speaksRedis() ? config.get(RedisSettings.MAX_CONNECTIONS) : 0);
     }
 
     private static long filesWanted(ServerConfig config) {
-        return (long) config.database().openSstablesMax() + config.database().openSegmentsMax();
+        return (long) config.get(DatabaseSettings.OPEN_SSTABLES_MAX) + config.get(DatabaseSettings.OPEN_SEGMENTS_MAX);
     }
 
     /** The engine's options for these settings, with no more open files than there are descriptors for. */
@@ -71,7 +72,7 @@ public record FileDescriptorBudget(long limit, int database, int connections, in
             return null;
         }
         long needed = RESERVED + filesWanted(config) + wanted;
-        String settings = config.redis().enabled()
+        String settings = config.speaksRedis()
                 ? "server.max_connections and redis.max_connections together are "
                 : "server.max_connections is ";
         return settings + wanted + ", but this process may open only " + limit

@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.settings.Setting;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -14,11 +15,11 @@ public final class LoadedConfig {
     private final ServerConfig config;
     private final @Nullable Path file;
     private final List<String> notes;
-    private final SettingValues values;
+    private final GivenValues values;
 
     /** Takes over the values, which must not change afterwards. */
-    LoadedConfig(SettingValues values, Map<String, String> variables, @Nullable Path file, List<String> notes) {
-        this.config = Settings.config(values, variables);
+    LoadedConfig(GivenValues values, Map<String, String> variables, @Nullable Path file, List<String> notes) {
+        this.config = new ServerConfig(values, variables);
         this.file = file;
         this.notes = List.copyOf(notes);
         this.values = values;

@@ -1,63 +1,45 @@
 package io.blockdb.server.config;
 
+import static io.blockdb.settings.SettingTypes.KB;
+import static io.blockdb.settings.SettingTypes.PATH_OR_NONE;
+import static io.blockdb.settings.SettingTypes.TB;
+import static io.blockdb.settings.SettingTypes.parsed;
+import static io.blockdb.settings.SettingTypes.size;
+import static io.blockdb.settings.SettingTypes.time;
+import static io.blockdb.settings.SettingTypes.whole;
+import static io.blockdb.settings.SettingTypes.word;
+
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 
-/** The table {@code [logging]}: what is logged, and where. */
-final class LoggingSettings {
-    private static final String SECTION = "logging";
+/** The table {@code [logging]} of the settings. */
+public final class LoggingSettings {
+    static final SettingTable TABLE = new SettingTable("logging", "What is logged, and where.");
 
-    static final Setting<LogLevels> LEVEL = new Setting<>(
-                    SECTION,
+    public static final Setting<LogLevels> LEVEL = TABLE.declare(
                     "level",
-                    SettingTypes.text(
+                    parsed(
                             "trace, debug, info, warn, error or off, also by logger as in \"info,io.blockdb.raft=trace\"",
-                            LogLevels::parse,
-                            LogLevels::toString),
-                    "info",
+                            LogLevels::parse),
+                    "info")
+            .variable("BLOCKDB_LOG_LEVEL")
+            .help(
                     "Level: trace, debug, info, warn, error or off, also by logger: \"info,io.blockdb.raft=trace\".",
-                    "SIGHUP reloads it. Jetty's own loggers would write tokens and passwords, so they never go below info.")
-            .variable("BLOCKDB_LOG_LEVEL");
-    static final Setting<Optional<Path>> FILE =
-            new Setting<>(SECTION, "file", SettingTypes.fileOrNone(), "", "Log file. \"\" logs to standard error.");
-    static final Setting<LogFormat> FORMAT = new Setting<>(
-            SECTION,
-            "format",
-            SettingTypes.word(LogFormat.class),
-            "plain",
-            "\"plain\" writes lines of text, \"json\" writes one JSON object a line.");
-    static final Setting<Long> FILE_SIZE = new Setting<>(
-            SECTION,
-            "file_size",
-            SettingTypes.size(64L << 10, 1L << 40, false),
-            "100MB",
-            "Size at which the log file is rotated.");
-    static final Setting<Integer> FILES_KEPT = new Setting<>(
-            SECTION,
-            "files_kept",
-            SettingTypes.whole(1, 20),
-            "10",
-            "Number of rotated files to keep. They are compressed.");
-    static final Setting<Duration> SLOW_REQUEST = new Setting<>(
-            SECTION,
-            "slow_request",
-            SettingTypes.time(Duration.ZERO, Duration.ofHours(1), null),
-            "1s",
-            "Requests that take longer than this are logged. \"0s\" turns it off.");
-
-    static final List<Setting<?>> ALL = List.of(LEVEL, FILE, FORMAT, FILE_SIZE, FILES_KEPT, SLOW_REQUEST);
+                    "SIGHUP reloads it. Jetty's own loggers would write tokens and passwords, so they never go below info.");
+    public static final Setting<Optional<Path>> FILE =
+            TABLE.declare("file", PATH_OR_NONE, "").help("Log file. \"\" logs to standard error.");
+    public static final Setting<LogFormat> FORMAT = TABLE.declare("format", word(LogFormat.class), "plain")
+            .help("\"plain\" writes lines of text, \"json\" writes one JSON object a line.");
+    public static final Setting<Long> FILE_SIZE =
+            TABLE.declare("file_size", size(64 * KB, TB), "100MB").help("Size at which the log file is rotated.");
+    public static final Setting<Integer> FILES_KEPT = TABLE.declare("files_kept", whole(1, 20), "10")
+            .help("Number of rotated files to keep. They are compressed.");
+    public static final Setting<Duration> SLOW_REQUEST = TABLE.declare(
+                    "slow_request", time(Duration.ZERO, Duration.ofHours(1)), "1s")
+            .help("Requests that take longer than this are logged. \"0s\" turns it off.");
 
     private LoggingSettings() {}
-
-    static ServerConfig.Logging config(SettingValues values) {
-        return new ServerConfig.Logging(
-                values.get(LEVEL),
-                values.get(FILE).orElse(null),
-                values.get(FORMAT),
-                values.get(FILE_SIZE),
-                values.get(FILES_KEPT),
-                values.get(SLOW_REQUEST));
-    }
 }

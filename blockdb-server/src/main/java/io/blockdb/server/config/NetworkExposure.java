@@ -23,16 +23,16 @@ public record NetworkExposure(boolean loopback, boolean encrypted, boolean authe
      * @throws UnknownHostException if the host has no address
      */
     public static NetworkExposure of(ServerConfig config) throws UnknownHostException {
-        boolean loopback = Arrays.stream(
-                        InetAddress.getAllByName(config.server().host()))
+        boolean loopback = Arrays.stream(InetAddress.getAllByName(config.get(ServerSettings.HOST)))
                 .allMatch(InetAddress::isLoopbackAddress);
         return new NetworkExposure(
                 loopback,
-                config.tls().enabled(),
-                config.auth().enabled(),
-                config.cluster().clustered()
-                        && !config.cluster().hasSecret()
-                        && config.cluster().certificate() == null);
+                config.speaksTls(),
+                config.get(AuthSettings.ENABLED),
+                config.clustered()
+                        && config.get(ClusterSettings.SECRET).isEmpty()
+                        && config.get(ClusterSettings.SECRET_FILE).isEmpty()
+                        && config.get(ClusterSettings.CERTIFICATE).isEmpty());
     }
 
     /** Whether other machines can reach the server without TLS or without authentication. */
@@ -81,7 +81,7 @@ public record NetworkExposure(boolean loopback, boolean encrypted, boolean authe
             missing.add("a secret that the members of the cluster share (set CLUSTER_SECRET or cluster.secret_file)");
         }
         return "server.require_security is true, and other machines can reach "
-                + config.server().host() + ": this needs "
+                + config.get(ServerSettings.HOST) + ": this needs "
                 + String.join(" and ", missing)
                 + ". Otherwise listen on 127.0.0.1, or set server.require_security = false to run unprotected with a warning";
     }

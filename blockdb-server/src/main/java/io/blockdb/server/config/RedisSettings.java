@@ -1,31 +1,22 @@
 package io.blockdb.server.config;
 
-import java.util.List;
+import static io.blockdb.settings.SettingTypes.TCP_PORT;
+import static io.blockdb.settings.SettingTypes.whole;
 
-/** The table {@code [redis]}: the protocol of Redis. */
-final class RedisSettings {
-    private static final String SECTION = "redis";
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
 
-    static final Setting<Integer> PORT = new Setting<>(
-                    SECTION,
-                    "port",
-                    SettingTypes.port(),
-                    "0",
+/** The table {@code [redis]} of the settings. */
+public final class RedisSettings {
+    static final SettingTable TABLE = new SettingTable("redis", "The protocol of Redis.");
+
+    public static final Setting<Integer> PORT = TABLE.declare("port", TCP_PORT, "0")
+            .flag("--redis-port")
+            .help(
                     "Port for clients of Redis, usually 6379, on the same host as server.port and with the same",
-                    "certificates, principals and limits. 0 turns the protocol off.")
-            .flag("--redis-port");
-    static final Setting<Integer> MAX_CONNECTIONS = new Setting<>(
-            SECTION,
-            "max_connections",
-            SettingTypes.whole(1, 1_000_000),
-            "5000",
-            "Maximum number of open connections of such clients. Further ones wait until one closes.");
-
-    static final List<Setting<?>> ALL = List.of(PORT, MAX_CONNECTIONS);
+                    "certificates, principals and limits. 0 turns the protocol off.");
+    public static final Setting<Integer> MAX_CONNECTIONS = TABLE.declare("max_connections", whole(1, 1_000_000), "5000")
+            .help("Maximum number of open connections of such clients. Further ones wait until one closes.");
 
     private RedisSettings() {}
-
-    static ServerConfig.Redis config(SettingValues values) {
-        return new ServerConfig.Redis(values.get(PORT), values.get(MAX_CONNECTIONS));
-    }
 }

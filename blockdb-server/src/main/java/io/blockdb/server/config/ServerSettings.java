@@ -1,207 +1,94 @@
 package io.blockdb.server.config;
 
-import java.nio.file.Path;
+import static io.blockdb.settings.SettingTypes.TCP_PORT;
+import static io.blockdb.settings.SettingTypes.TRUE_OR_FALSE;
+import static io.blockdb.settings.SettingTypes.list;
+import static io.blockdb.settings.SettingTypes.text;
+import static io.blockdb.settings.SettingTypes.time;
+import static io.blockdb.settings.SettingTypes.whole;
+
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** The tables {@code [server]} and {@code [tls]}: address, HTTP, certificates. */
-final class ServerSettings {
-    private static final String SECTION = "server";
-    private static final String TLS = "tls";
-    private static final Pattern HOST = Pattern.compile("[A-Za-z0-9._:%-]{1,255}");
+/** The table {@code [server]} of the settings. */
+public final class ServerSettings {
+    static final SettingTable TABLE = new SettingTable("server", "Address and HTTP.");
+
+    private static final Pattern HOST_NAME = Pattern.compile("[A-Za-z0-9._:%-]{1,255}");
     private static final Pattern ORIGIN =
             Pattern.compile("\\*|https?://[A-Za-z0-9._~-]+(:[0-9]{1,5})?|https?://\\[[0-9A-Fa-f:.]+\\](:[0-9]{1,5})?");
 
-    static final Setting<String> HOST_NAME = new Setting<>(
-                    SECTION,
+    public static final Setting<String> HOST = TABLE.declare(
                     "host",
-                    SettingTypes.text(
+                    text(
                             "a host name or an address",
-                            host -> HOST.matcher(host).matches()),
-                    "127.0.0.1",
-                    "Host name or address to listen on. \"0.0.0.0\" listens on all addresses of this machine.")
+                            host -> HOST_NAME.matcher(host).matches()),
+                    "127.0.0.1")
             .flag("--host")
-            .variable("BLOCKDB_HOST");
-    static final Setting<Integer> PORT = new Setting<>(
-                    SECTION,
-                    "port",
-                    SettingTypes.port(),
-                    "8080",
-                    "Port to listen on. 0 chooses a free port, which is logged when the server has started.")
+            .variable("BLOCKDB_HOST")
+            .help("Host name or address to listen on. \"0.0.0.0\" listens on all addresses of this machine.");
+    public static final Setting<Integer> PORT = TABLE.declare("port", TCP_PORT, "8080")
             .flag("-p", "--port")
-            .variable("BLOCKDB_SERVER_PORT", "BLOCKDB_PORT");
-    static final Setting<Boolean> REQUIRE_SECURITY = new Setting<>(
-                    SECTION,
-                    "require_security",
-                    SettingTypes.yesOrNo(),
-                    "false",
+            .variable("BLOCKDB_SERVER_PORT", "BLOCKDB_PORT")
+            .help("Port to listen on. 0 chooses a free port, which is logged when the server has started.");
+    public static final Setting<Boolean> REQUIRE_SECURITY = TABLE.declare("require_security", TRUE_OR_FALSE, "false")
+            .shippedAs("true")
+            .help(
                     "Whether the server refuses to start if other machines can reach it without TLS and authentication.",
-                    "If false, it only logs a warning.")
-            .shippedAs("true");
-    static final Setting<Integer> MAX_CONNECTIONS = new Setting<>(
-                    SECTION,
-                    "max_connections",
-                    SettingTypes.whole(1, 1_000_000),
-                    "10000",
+                    "If false, it only logs a warning.");
+    public static final Setting<Integer> MAX_CONNECTIONS = TABLE.declare(
+                    "max_connections", whole(1, 1_000_000), "10000")
+            .flag("--max-connections")
+            .help(
                     "Maximum number of open connections. Further ones wait until one closes. Each takes a file descriptor: if the",
-                    "limit is low (ulimit -n), fewer are accepted, so that the database can open its files.")
-            .flag("--max-connections");
-    static final Setting<Integer> THREADS_MAX = new Setting<>(
-            SECTION,
-            "threads_max",
-            SettingTypes.whole(8, 10_000),
-            "200",
-            "Maximum number of threads that serve requests.");
-    static final Setting<Duration> REQUEST_TIMEOUT = new Setting<>(
-                    SECTION,
-                    "request_timeout",
-                    SettingTypes.time(Duration.ofMillis(1), Duration.ofDays(1), Duration.ofSeconds(1)),
-                    "30",
-                    "Seconds that a response may take after the request has arrived.")
-            .flag("--request-timeout");
-    static final Setting<Boolean> ENABLE_CORS = new Setting<>(
-                    SECTION,
-                    "enable_cors",
-                    SettingTypes.yesOrNo(),
-                    "true",
-                    "Whether web pages of other origins may call the server, using an API token.")
-            .flag("--disable-cors");
-    static final Setting<List<String>> CORS_ORIGINS = new Setting<>(
-            SECTION,
-            "cors_origins",
-            SettingTypes.list(
-                    "a list of origins such as [\"https://app.example\"], or [\"*\"]",
-                    origin -> ORIGIN.matcher(origin).matches() ? Optional.of(origin) : Optional.empty(),
-                    origin -> origin),
-            "*",
-            "Origins that may call the server. [\"*\"] allows all. Pages of an origin that is named here, such as",
-            "\"https://app.example\", also act with the rights of the user who opens them: with the browser's password or",
-            "certificate, or without any login if authentication is off.");
-    static final Setting<List<String>> ALLOWED_HOSTS = new Setting<>(
-            SECTION,
-            "allowed_hosts",
-            SettingTypes.list(
-                    "a list of host names such as [\"db.example\"]",
-                    name -> HOST.matcher(name).matches()
-                            ? Optional.of(name.toLowerCase(Locale.ROOT))
-                            : Optional.empty(),
-                    name -> name),
-            "",
-            "Host names under which clients reach the server, as a proxy passes them on in the Host header. The list applies",
-            "to callers who are not logged in. A server on a loopback address refuses them under any other name that",
-            "contains a dot, because any web page can point a name of its own to that address. On other addresses, []",
-            "accepts every name.");
-    static final Setting<Boolean> ENABLE_COMPRESSION = new Setting<>(
-                    SECTION,
-                    "enable_compression",
-                    SettingTypes.yesOrNo(),
-                    "true",
-                    "Whether responses are compressed for clients that accept it.")
-            .flag("--disable-compression");
-    static final Setting<Boolean> TABLE_ROUTES = new Setting<>(
-            SECTION,
-            "table_routes",
-            SettingTypes.yesOrNo(),
-            "true",
-            "Whether tables are also paths of their own, such as /customers/key/ada.");
-    static final Setting<Boolean> ENABLE_GRPC = new Setting<>(
-            SECTION, "enable_grpc", SettingTypes.yesOrNo(), "true", "Whether the port also answers gRPC.");
-    static final Setting<Duration> SHUTDOWN_TIMEOUT = new Setting<>(
-            SECTION,
-            "shutdown_timeout",
-            SettingTypes.time(Duration.ZERO, Duration.ofHours(1), null),
-            "30s",
-            "Time for requests in progress to finish after the server is asked to stop.");
-
-    static final Setting<Optional<Path>> CERTIFICATE = new Setting<>(
-            TLS,
-            "certificate",
-            SettingTypes.fileOrNone(),
-            "",
-            "PEM file of the server's certificate, followed by the intermediate certificates. \"\" turns TLS off.");
-    static final Setting<Optional<Path>> KEY = new Setting<>(
-            TLS,
-            "key",
-            SettingTypes.fileOrNone(),
-            "",
-            "PEM file of the certificate's private key (PKCS #8; RSA, RSASSA-PSS, EC, Ed25519 or Ed448).");
-    static final Setting<Optional<Path>> KEY_PASSWORD_FILE = new Setting<>(
-            TLS,
-            "key_password_file",
-            SettingTypes.fileOrNone(),
-            "",
-            "File that contains the password of an encrypted key. BLOCKDB_TLS_KEY_PASSWORD can hold the password itself.");
-    static final Setting<String> KEY_PASSWORD = new Setting<>(
-                    TLS,
-                    "key_password",
-                    SettingTypes.text("a password", password -> true),
-                    "",
-                    "Password of an encrypted key.")
-            .asSecret();
-    static final Setting<Optional<Path>> CLIENT_CA = new Setting<>(
-            TLS,
-            "client_ca",
-            SettingTypes.fileOrNone(),
-            "",
-            "PEM file of the certificate authorities that issue client certificates.");
-    static final Setting<ClientAuth> CLIENT_AUTH = new Setting<>(
-            TLS,
-            "client_auth",
-            SettingTypes.word(ClientAuth.class),
-            "none",
-            "Whether clients present a certificate of their own: \"none\", \"optional\" or \"required\".");
-
-    static final List<Setting<?>> ALL = List.of(
-            HOST_NAME,
-            PORT,
-            REQUIRE_SECURITY,
-            MAX_CONNECTIONS,
-            THREADS_MAX,
-            REQUEST_TIMEOUT,
-            ENABLE_CORS,
-            CORS_ORIGINS,
-            ALLOWED_HOSTS,
-            ENABLE_COMPRESSION,
-            TABLE_ROUTES,
-            ENABLE_GRPC,
-            SHUTDOWN_TIMEOUT,
-            CERTIFICATE,
-            KEY,
-            KEY_PASSWORD_FILE,
-            KEY_PASSWORD,
-            CLIENT_CA,
-            CLIENT_AUTH);
+                    "limit is low (ulimit -n), fewer are accepted, so that the database can open its files.");
+    public static final Setting<Integer> THREADS_MAX = TABLE.declare("threads_max", whole(8, 10_000), "200")
+            .help("Maximum number of threads that serve requests.");
+    public static final Setting<Duration> REQUEST_TIMEOUT = TABLE.declare(
+                    "request_timeout", time(Duration.ofMillis(1), Duration.ofDays(1), Duration.ofSeconds(1)), "30")
+            .flag("--request-timeout")
+            .help("Seconds that a response may take after the request has arrived.");
+    public static final Setting<Boolean> ENABLE_CORS = TABLE.declare("enable_cors", TRUE_OR_FALSE, "true")
+            .flag("--disable-cors")
+            .help("Whether web pages of other origins may call the server, using an API token.");
+    public static final Setting<List<String>> CORS_ORIGINS = TABLE.declare(
+                    "cors_origins",
+                    list(
+                            "a list of origins such as [\"https://app.example\"], or [\"*\"]",
+                            origin -> ORIGIN.matcher(origin).matches() ? Optional.of(origin) : Optional.empty()),
+                    "*")
+            .help(
+                    "Origins that may call the server. [\"*\"] allows all. Pages of an origin that is named here, such as",
+                    "\"https://app.example\", also act with the rights of the user who opens them: with the browser's password or",
+                    "certificate, or without any login if authentication is off.");
+    public static final Setting<List<String>> ALLOWED_HOSTS = TABLE.declare(
+                    "allowed_hosts",
+                    list(
+                            "a list of host names such as [\"db.example\"]",
+                            name -> HOST_NAME.matcher(name).matches()
+                                    ? Optional.of(name.toLowerCase(Locale.ROOT))
+                                    : Optional.empty()),
+                    "")
+            .help(
+                    "Host names under which clients reach the server, as a proxy passes them on in the Host header. The list applies",
+                    "to callers who are not logged in. A server on a loopback address refuses them under any other name that",
+                    "contains a dot, because any web page can point a name of its own to that address. On other addresses, []",
+                    "accepts every name.");
+    public static final Setting<Boolean> ENABLE_COMPRESSION = TABLE.declare("enable_compression", TRUE_OR_FALSE, "true")
+            .flag("--disable-compression")
+            .help("Whether responses are compressed for clients that accept it.");
+    public static final Setting<Boolean> TABLE_ROUTES = TABLE.declare("table_routes", TRUE_OR_FALSE, "true")
+            .help("Whether tables are also paths of their own, such as /customers/key/ada.");
+    public static final Setting<Boolean> ENABLE_GRPC =
+            TABLE.declare("enable_grpc", TRUE_OR_FALSE, "true").help("Whether the port also answers gRPC.");
+    public static final Setting<Duration> SHUTDOWN_TIMEOUT = TABLE.declare(
+                    "shutdown_timeout", time(Duration.ZERO, Duration.ofHours(1)), "30s")
+            .help("Time for requests in progress to finish after the server is asked to stop.");
 
     private ServerSettings() {}
-
-    static ServerConfig.Server config(SettingValues values) {
-        return new ServerConfig.Server(
-                values.get(HOST_NAME),
-                values.get(PORT),
-                values.get(REQUIRE_SECURITY),
-                values.get(MAX_CONNECTIONS),
-                values.get(THREADS_MAX),
-                values.get(REQUEST_TIMEOUT),
-                values.get(ENABLE_CORS),
-                values.get(CORS_ORIGINS),
-                values.get(ALLOWED_HOSTS),
-                values.get(ENABLE_COMPRESSION),
-                values.get(TABLE_ROUTES),
-                values.get(ENABLE_GRPC),
-                values.get(SHUTDOWN_TIMEOUT));
-    }
-
-    static ServerConfig.Tls tls(SettingValues values) {
-        String password = values.get(KEY_PASSWORD);
-        return new ServerConfig.Tls(
-                values.get(CERTIFICATE).orElse(null),
-                values.get(KEY).orElse(null),
-                password.isEmpty() ? null : password,
-                values.get(KEY_PASSWORD_FILE).orElse(null),
-                values.get(CLIENT_CA).orElse(null),
-                values.get(CLIENT_AUTH));
-    }
 }

@@ -1,5 +1,6 @@
 package io.blockdb.server.config;
 
+import io.blockdb.settings.Setting;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,13 +26,9 @@ public record SettingFlag(String setting, List<String> names, String label, Stri
     }
 
     private static SettingFlag of(Setting<?> setting) {
-        if (setting.turnedOffByFlag()) {
+        if (setting.flagName().startsWith("--disable-")) {
             return new SettingFlag(setting.path(), setting.flags(), "", "false", "Turns " + setting.path() + " off.");
         }
-        String label =
-                setting.name().substring(setting.name().lastIndexOf('_') + 1).toUpperCase(java.util.Locale.ROOT);
-        String standard = setting.standard().isEmpty() ? "" : " Default: " + setting.standard() + ".";
-        return new SettingFlag(
-                setting.path(), setting.flags(), label, "", String.join(" ", setting.purpose()) + standard);
+        return new SettingFlag(setting.path(), setting.flags(), setting.label(), "", setting.flagHelp());
     }
 }

@@ -1,27 +1,30 @@
 package io.blockdb.server.config;
 
+import io.blockdb.settings.DatabaseSettings;
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingTable;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** All settings, in the order of the shipped file. */
 final class Settings {
-    static final List<Setting<?>> ALL = Stream.of(
-                    ServerSettings.ALL,
-                    DatabaseSettings.ALL,
-                    SignerSettings.ALL,
-                    BackupSettings.ALL,
-                    AuthSettings.ALL,
-                    LimitSettings.ALL,
-                    LoggingSettings.ALL,
-                    AnchorSettings.ALL,
-                    WitnessSettings.ALL,
-                    ClusterSettings.ALL,
-                    RedisSettings.ALL)
-            .<Setting<?>>flatMap(List::stream)
-            .toList();
+    static final List<SettingTable> TABLES = List.of(
+            ServerSettings.TABLE,
+            TlsSettings.TABLE,
+            DatabaseSettings.TABLE,
+            BackupSettings.TABLE,
+            AuthSettings.TABLE,
+            LimitSettings.TABLE,
+            LoggingSettings.TABLE,
+            AnchorSettings.TABLE,
+            WitnessSettings.TABLE,
+            ClusterSettings.TABLE,
+            RedisSettings.TABLE);
+
+    static final List<Setting<?>> ALL =
+            TABLES.stream().flatMap(table -> table.settings().stream()).toList();
 
     private static final Map<String, Setting<?>> BY_PATH = byPath();
 
@@ -41,23 +44,7 @@ final class Settings {
     }
 
     /** The names of the TOML tables, in order. */
-    static List<String> sections() {
-        return ALL.stream().map(Setting::section).distinct().toList();
-    }
-
-    /** The settings in force, in the form that the rest of the server reads. */
-    static ServerConfig config(SettingValues values, Map<String, String> variables) {
-        return new ServerConfig(
-                DatabaseSettings.config(values),
-                BackupSettings.config(values, variables),
-                ServerSettings.config(values),
-                ServerSettings.tls(values),
-                LimitSettings.config(values),
-                AnchorSettings.config(values),
-                WitnessSettings.config(values),
-                ClusterSettings.config(values),
-                AuthSettings.config(values),
-                LoggingSettings.config(values),
-                RedisSettings.config(values));
+    static List<String> tableNames() {
+        return TABLES.stream().map(SettingTable::name).toList();
     }
 }

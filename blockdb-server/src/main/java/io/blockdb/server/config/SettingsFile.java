@@ -1,6 +1,7 @@
 package io.blockdb.server.config;
 
 import io.blockdb.base.Spelling;
+import io.blockdb.settings.Setting;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
@@ -20,10 +21,10 @@ final class SettingsFile {
     private static final int SYNTAX_ERRORS_SHOWN = 10;
 
     private final String name;
-    private final SettingValues values;
+    private final GivenValues values;
     private final ConfigErrors complaints;
 
-    private SettingsFile(String name, SettingValues values, ConfigErrors complaints) {
+    private SettingsFile(String name, GivenValues values, ConfigErrors complaints) {
         this.name = name;
         this.values = values;
         this.complaints = complaints;
@@ -34,7 +35,7 @@ final class SettingsFile {
      *
      * @throws IOException if it cannot be read
      */
-    static void read(Path file, SettingValues values, ConfigErrors complaints) throws IOException {
+    static void read(Path file, GivenValues values, ConfigErrors complaints) throws IOException {
         if (Files.isDirectory(file)) {
             throw new IOException(file + " is a directory; expected a settings file");
         }
@@ -64,13 +65,13 @@ final class SettingsFile {
         }
         for (String section : toml.keySet()) {
             Object value = toml.get(List.of(section));
-            if (value instanceof TomlTable table && Settings.sections().contains(section)) {
+            if (value instanceof TomlTable table && Settings.tableNames().contains(section)) {
                 for (String key : table.keySet()) {
                     setting(section, key, table.get(List.of(key)), toml.inputPositionOf(List.of(section, key)));
                 }
             } else if (value instanceof TomlTable) {
                 unknownTable(section, toml.inputPositionOf(List.of(section)));
-            } else if (Settings.sections().contains(section)) {
+            } else if (Settings.tableNames().contains(section)) {
                 complaints.add(
                         place(toml.inputPositionOf(List.of(section))), section + " must be a table: [" + section + "]");
             } else {
@@ -88,26 +89,27 @@ final class SettingsFile {
             complaints.add(
                     where,
                     setting.path() + " is a secret and cannot be set in this file: set "
-                            + setting.environment().get(0) + ", or name a file in " + setting.path() + "_file");
+                            + setting.serverVariables().get(0) + ", or name a file in " + setting.path() + "_file");
         } else {
-            values.putToml(setting, value, shown(value), SettingOrigin.file(where), complaints);
+            Object plain = value instanceof TomlArray array ? array.toList() : value;
+            values.putToml(setting, plain, shown(value), SettingOrigin.file(where), complaints);
         }
     }
 
     private void unknownTable(String section, @Nullable TomlPosition position) {
-        String nearest = Spelling.nearest(section, Settings.sections());
+        String nearest = Spelling.nearest(section, Settings.tableNames());
         complaints.add(
                 place(position),
                 "unknown table [" + section + "]"
                         + (nearest == null ? "" : " (did you mean [" + nearest + "]?)")
-                        + "; there are [" + String.join("], [", Settings.sections()) + "]");
+                        + "; there are [" + String.join("], [", Settings.tableNames()) + "]");
     }
 
     /** The setting may exist, and only its table header may be missing. */
     private void outsideOfTables(String key, @Nullable TomlPosition position) {
         List<String> tables = Settings.ALL.stream()
                 .filter(setting -> setting.name().equals(key))
-                .map(setting -> "[" + setting.section() + "]")
+                .map(setting -> "[" + setting.table() + "]")
                 .toList();
         if (tables.isEmpty()) {
             complaints.unknown(place(position), key);
@@ -125,7 +127,7 @@ final class SettingsFile {
         if (value instanceof TomlArray array) {
             return array.toJson().strip().replaceAll("\\s+", " ");
         }
-        return value instanceof String text ? SettingTypes.quoted(text) : value.toString();
+        return value instanceof String text ? ConfigText.toml(text) : value.toString();
     }
 
     private String place(@Nullable TomlPosition position) {

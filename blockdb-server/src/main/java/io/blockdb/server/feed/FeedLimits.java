@@ -1,5 +1,6 @@
 package io.blockdb.server.feed;
 
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import java.time.Duration;
 
@@ -31,10 +32,16 @@ public record FeedLimits(
     private static final int WORKERS = 2;
 
     /** The limits from the settings. The total number of bytes depends on the maximum heap size. */
-    public static FeedLimits of(ServerConfig.Limits limits) {
+    public static FeedLimits of(ServerConfig config) {
         long bytes =
                 Math.max(BYTES_LEAST, Math.min(BYTES_MOST, Runtime.getRuntime().maxMemory() / PART_OF_HEAP));
         return new FeedLimits(
-                limits.watchers(), limits.watchBacklog(), bytes, limits.watchHeartbeat(), STALL, RENEWAL, WORKERS);
+                config.get(LimitSettings.WATCHERS),
+                config.get(LimitSettings.WATCH_BACKLOG),
+                bytes,
+                config.get(LimitSettings.WATCH_HEARTBEAT),
+                STALL,
+                RENEWAL,
+                WORKERS);
     }
 }

@@ -3,6 +3,7 @@ package io.blockdb.server.grpc;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.blockdb.db.Hits;
 import io.blockdb.db.Query;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.net.RequestLimits;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Deadline;
@@ -143,7 +144,7 @@ record FindMethod(GrpcArguments asked, Duration timeout, RequestLimits requests)
         }
 
         private void search(Moment moment, FindResponse.Builder answer) throws IOException {
-            Query page = query.limit((int) Math.min(left, method.asked.limits().pageEntries()))
+            Query page = query.limit((int) Math.min(left, method.asked.config().get(LimitSettings.PAGE_ENTRIES)))
                     .after(position);
             Deadline deadline = new Deadline(method.timeout);
             Runnable endTurn = method.requests.awaitTurn();

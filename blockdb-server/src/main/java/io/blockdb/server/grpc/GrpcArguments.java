@@ -5,6 +5,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Consistency;
@@ -26,7 +27,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Checks what a request says, and converts it to the types of the store. */
-record GrpcArguments(ServerConfig.Limits limits) {
+record GrpcArguments(ServerConfig config) {
     private static final long TTL_SECONDS_MAX = 100L * 366 * 24 * 3600;
     private static final long LAG_MILLIS_MAX = 86_400_000;
     private static final long LAG_MILLIS = 1_000;
@@ -55,10 +56,10 @@ record GrpcArguments(ServerConfig.Limits limits) {
     }
 
     byte[] key(ByteString key) {
-        if (key.isEmpty() || key.size() > limits.keySize()) {
+        if (key.isEmpty() || key.size() > config.get(LimitSettings.KEY_SIZE)) {
             throw new StoreException(
                     key.isEmpty() ? ErrorCode.INVALID : ErrorCode.TOO_LARGE,
-                    "the key has " + key.size() + " bytes: a key has 1 to " + limits.keySize());
+                    "the key has " + key.size() + " bytes: a key has 1 to " + config.get(LimitSettings.KEY_SIZE));
         }
         return key.toByteArray();
     }
@@ -154,10 +155,10 @@ record GrpcArguments(ServerConfig.Limits limits) {
     byte @Nullable [] value(Operation operation) {
         if (operation.hasValue()) {
             int length = operation.getValue().size();
-            if (length > limits.valueSize()) {
+            if (length > config.get(LimitSettings.VALUE_SIZE)) {
                 throw new StoreException(
                         ErrorCode.TOO_LARGE,
-                        "the value has " + length + " bytes: the maximum is " + limits.valueSize());
+                        "the value has " + length + " bytes: the maximum is " + config.get(LimitSettings.VALUE_SIZE));
             }
             return operation.getValue().toByteArray();
         }
@@ -181,10 +182,11 @@ record GrpcArguments(ServerConfig.Limits limits) {
 
     WriteBatch batch(Store store, BatchRequest request) throws IOException {
         int count = request.getOperationsCount();
-        if (count == 0 || Math.max(count, request.getConditionsCount()) > limits.batchOperations()) {
+        if (count == 0 || Math.max(count, request.getConditionsCount()) > config.get(LimitSettings.BATCH_OPERATIONS)) {
             throw new StoreException(
                     count == 0 ? ErrorCode.INVALID : ErrorCode.TOO_LARGE,
-                    "a batch has 1 to " + limits.batchOperations() + " operations, and at most as many conditions");
+                    "a batch has 1 to " + config.get(LimitSettings.BATCH_OPERATIONS)
+                            + " operations, and at most as many conditions");
         }
         WriteBatch batch = new WriteBatch();
         long bytes = 0;
@@ -204,10 +206,11 @@ record GrpcArguments(ServerConfig.Limits limits) {
             }
             bytes += operation.getKey().size() + operation.getValue().size();
         }
-        if (bytes > limits.batchSize()) {
+        if (bytes > config.get(LimitSettings.BATCH_SIZE)) {
             throw new StoreException(
                     ErrorCode.TOO_LARGE,
-                    "the keys and values of the batch have " + bytes + " bytes: the maximum is " + limits.batchSize());
+                    "the keys and values of the batch have " + bytes + " bytes: the maximum is "
+                            + config.get(LimitSettings.BATCH_SIZE));
         }
         request.getConditionsList().forEach(condition -> add(batch, condition));
         if (!request.getRequestId().isEmpty()) {

@@ -3,6 +3,7 @@ package io.blockdb.server.grpc;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.net.RequestLog;
 import io.blockdb.server.security.AccessGuard;
 import io.blockdb.server.security.LockedOutException;
@@ -92,8 +93,8 @@ final class GrpcCall implements Stream.Listener {
         this.facts = facts;
         this.method = method;
         this.memory = new CallMemory(server.memory);
-        this.reader =
-                new GrpcMessageReader(stream, isOwn() ? server.limits.bodySize() : STANDARD_LENGTH_MAX, gzip, memory);
+        this.reader = new GrpcMessageReader(
+                stream, isOwn() ? server.config.get(LimitSettings.BODY_SIZE) : STANDARD_LENGTH_MAX, gzip, memory);
         this.writer = new GrpcResponseWriter(stream, connection, facts.id(), this::closed);
         this.place = server.countOther();
         this.openings = server.node.openings();
@@ -226,7 +227,8 @@ final class GrpcCall implements Stream.Listener {
         Descriptor type = Objects.requireNonNull(method).descriptor().getInputType();
         try {
             int messages = isOwn()
-                    ? GrpcRequestValidator.check(bytes, type, 2 * server.limits.batchOperations() + OTHER_MESSAGES)
+                    ? GrpcRequestValidator.check(
+                            bytes, type, 2 * server.config.get(LimitSettings.BATCH_OPERATIONS) + OTHER_MESSAGES)
                     : 0;
             long objects = (messages + 1L) * BYTES_OF_MESSAGE;
             memory.acquire(objects);
@@ -385,7 +387,9 @@ final class GrpcCall implements Stream.Listener {
     void checkTimeouts(boolean stopping) {
         connection.lane.execute(() -> {
             long now = System.nanoTime();
-            long idle = stopping ? STOPPING_NANOS : server.limits.idleTimeout().toNanos();
+            long idle = stopping
+                    ? STOPPING_NANOS
+                    : server.config.get(LimitSettings.IDLE_TIMEOUT).toNanos();
             boolean duplex = method != null && method.descriptor().isClientStreaming();
             if (now - begun > allowedNanos) {
                 abort(timeoutFailure());
@@ -405,7 +409,8 @@ final class GrpcCall implements Stream.Listener {
                         ErrorCode.UNAVAILABLE,
                         "the client has sent nothing for too long (limits.idle_timeout): call again"));
             } else if ((!duplex || reader.isInMessage())
-                    && reader.waitingNanos(now) > server.limits.bodyTimeout().toNanos()) {
+                    && reader.waitingNanos(now)
+                            > server.config.get(LimitSettings.BODY_TIMEOUT).toNanos()) {
                 reader.fail(new IllegalArgumentException("the request arrived too slowly (limits.body_timeout)"));
             }
         });

@@ -1,6 +1,7 @@
 package io.blockdb.server.grpc;
 
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.net.Http2Protocol;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.net.SharedPortResources;
@@ -53,7 +54,7 @@ public final class GrpcServer implements Http2Protocol {
     private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");
     private static final Pattern TYPE = Pattern.compile("application/grpc(\\+proto)?(;.*)?");
 
-    final ServerConfig.Limits limits;
+    final ServerConfig config;
     final Duration requestTimeout;
     final SharedPortResources traffic;
     final Executor threads;
@@ -83,8 +84,8 @@ public final class GrpcServer implements Http2Protocol {
             CallerAuthenticator authenticator,
             MemoryBudget memory,
             GrpcServices services) {
-        this.limits = config.limits();
-        this.requestTimeout = config.server().requestTimeout();
+        this.config = config;
+        this.requestTimeout = config.get(ServerSettings.REQUEST_TIMEOUT);
         this.traffic = traffic;
         this.threads = traffic.threads();
         this.node = node;

@@ -1,6 +1,7 @@
 package io.blockdb.server.grpc;
 
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.ledgers.ProofService;
 import io.blockdb.server.net.RequestLimits;
@@ -30,15 +31,15 @@ public record GrpcServices(
         RequestLimits requests) {
     /** All methods, by their paths. */
     Map<String, GrpcMethod> methods() {
-        GrpcArguments arguments = new GrpcArguments(config.limits());
+        GrpcArguments arguments = new GrpcArguments(config);
         ProofMethods proving = new ProofMethods(arguments, proofs, requests);
         Map<String, GrpcMethod> all = new HashMap<>();
         Stream.of(
                         new WriteMethods(arguments).methods(),
                         new ReadMethods(arguments, proving).methods(),
-                        new FindMethod(arguments, config.server().requestTimeout(), requests).methods(),
+                        new FindMethod(arguments, config.get(ServerSettings.REQUEST_TIMEOUT), requests).methods(),
                         new WatchMethod(arguments, feed).methods(),
-                        new TransactionMethods(arguments, config.cluster(), node.nodeId(), transactions).methods(),
+                        new TransactionMethods(arguments, config, node.nodeId(), transactions).methods(),
                         TableMethods.methods(),
                         proving.methods(),
                         new HealthMethods(node).methods())

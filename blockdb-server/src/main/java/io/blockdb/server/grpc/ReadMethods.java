@@ -3,6 +3,7 @@ package io.blockdb.server.grpc;
 import io.blockdb.base.TableName;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.Revision;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.security.GuardedStore;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
@@ -74,7 +75,11 @@ record ReadMethods(GrpcArguments asked, ProofMethods proofs) {
                 .thenCompose(moment -> call.repeat(() -> {
                     store.check(table, false);
                     Moment.History page = moment.history(
-                            table, key, next.get(), asked.limits().pageEntries(), GrpcMessages.PAGE_BYTES);
+                            table,
+                            key,
+                            next.get(),
+                            asked.config().get(LimitSettings.PAGE_ENTRIES),
+                            GrpcMessages.PAGE_BYTES);
                     if (page.revisions().isEmpty() && first == 0) {
                         throw GrpcMessages.notFound(key);
                     }

@@ -3,6 +3,8 @@ package io.blockdb.server.grpc;
 import io.blockdb.base.TableName;
 import io.blockdb.db.ErasedException;
 import io.blockdb.db.KeyRange;
+import io.blockdb.server.config.ClusterSettings;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.security.AccessGuard;
@@ -27,8 +29,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Transactions. Each lives on one call, and on the member that has taken the call. */
-record TransactionMethods(
-        GrpcArguments asked, ServerConfig.Cluster settings, String nodeId, OpenTransactions transactions) {
+record TransactionMethods(GrpcArguments asked, ServerConfig config, String nodeId, OpenTransactions transactions) {
     List<GrpcMethod> methods() {
         return List.of(
                 GrpcMethod.duplex(GrpcMethod.named("Transact"), GrpcMethod.Access.WRITE, this::transact),
@@ -40,7 +41,7 @@ record TransactionMethods(
     }
 
     private void checkEnabled() {
-        if (!settings.enableTransactions()) {
+        if (!config.get(ClusterSettings.ENABLE_TRANSACTIONS)) {
             throw new ForbiddenException(
                     "this server has no transactions over several requests: see cluster.enable_transactions");
         }
@@ -99,7 +100,8 @@ record TransactionMethods(
         TransactionStream(TransactionMethods methods, GrpcCall call) {
             this.arguments = methods.asked;
             this.transactions = methods.transactions;
-            this.secondsMax = methods.settings.transactionTimeout().toSeconds();
+            this.secondsMax =
+                    methods.config.get(ClusterSettings.TRANSACTION_TIMEOUT).toSeconds();
             this.call = call;
         }
 
@@ -178,7 +180,7 @@ record TransactionMethods(
         private CompletableFuture<TransactResponse.Builder> scan(TransactRequest.Scan scan) {
             TableName table = GrpcArguments.clientTable(scan.getTable());
             KeyRange range = GrpcArguments.range(scan.getRange());
-            int most = arguments.limits().pageEntries();
+            int most = arguments.config().get(LimitSettings.PAGE_ENTRIES);
             long limit = scan.getLimit() == 0 ? most : GrpcArguments.number("limit", scan.getLimit(), 1, most);
             return transactions.inside(
                     call.guard(),

@@ -1,5 +1,7 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.ForbiddenException;
@@ -28,9 +30,9 @@ final class CorsPolicy {
     /** The header in which a browser says where a request comes from. Pages cannot change it (W3C, Fetch Metadata). */
     private static final String SITE = "Sec-Fetch-Site";
 
-    private final HttpSettings settings;
+    private final ServerConfig settings;
 
-    CorsPolicy(HttpSettings settings) {
+    CorsPolicy(ServerConfig settings) {
         this.settings = settings;
     }
 
@@ -41,14 +43,14 @@ final class CorsPolicy {
     boolean announce(Context ctx) {
         ctx.addHeader("Vary", "Origin"); // also without an Origin header: caches may serve that response to others
         String origin = ctx.header("Origin");
-        if (origin == null || !settings.cors()) {
+        if (origin == null || !settings.get(ServerSettings.ENABLE_CORS)) {
             return false;
         }
         if (isNamed(origin)) {
             ctx.header(ALLOWED, origin).header("Access-Control-Allow-Credentials", "true");
             return true;
         }
-        if (settings.corsOrigins().contains(ALL)) {
+        if (settings.get(ServerSettings.CORS_ORIGINS).contains(ALL)) {
             ctx.header(ALLOWED, ALL);
             return true;
         }
@@ -57,9 +59,9 @@ final class CorsPolicy {
 
     private boolean isNamed(@Nullable String origin) {
         return origin != null
-                && settings.cors()
+                && settings.get(ServerSettings.ENABLE_CORS)
                 && !origin.equals(ALL)
-                && settings.corsOrigins().contains(origin);
+                && settings.get(ServerSettings.CORS_ORIGINS).contains(origin);
     }
 
     /**

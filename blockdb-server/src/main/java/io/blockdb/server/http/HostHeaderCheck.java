@@ -1,5 +1,7 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.security.Caller;
 import io.blockdb.server.security.ForbiddenException;
@@ -30,10 +32,10 @@ final class HostHeaderCheck {
     private final Set<String> named;
     private final boolean checked;
 
-    HostHeaderCheck(HttpSettings settings) {
-        named = new HashSet<>(settings.allowedHosts());
-        checked = !named.isEmpty() || isLoopback(settings.host());
-        named.add(settings.host().toLowerCase(Locale.ROOT));
+    HostHeaderCheck(ServerConfig settings) {
+        named = new HashSet<>(settings.get(ServerSettings.ALLOWED_HOSTS));
+        checked = !named.isEmpty() || isLoopback(settings.get(ServerSettings.HOST));
+        named.add(settings.get(ServerSettings.HOST).toLowerCase(Locale.ROOT));
     }
 
     private static boolean isLoopback(String host) {

@@ -2,6 +2,9 @@ package io.blockdb.server.http;
 
 import io.blockdb.db.OutcomeUnknownException;
 import io.blockdb.db.RefusedException;
+import io.blockdb.server.config.LimitSettings;
+import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.InputSanitizer;
 import io.blockdb.server.net.SharedPortResources;
@@ -41,7 +44,7 @@ public final class HttpRouter {
     private static final String CORS_EXPOSED = "ETag, Retry-After, X-Request-Id, " + HttpForwarder.NODE + ", "
             + HttpForwarder.HEIGHT + ", " + HttpForwarder.LEADER;
 
-    private final HttpSettings settings;
+    private final ServerConfig settings;
     private final List<Route> all = new ArrayList<>();
     private final SharedPortResources traffic;
     private final Node node;
@@ -54,7 +57,7 @@ public final class HttpRouter {
     private final MemoryBudget memory;
 
     HttpRouter(
-            HttpSettings settings,
+            ServerConfig settings,
             SharedPortResources traffic,
             FeedConnectionLimiter feeds,
             Node node,
@@ -69,10 +72,10 @@ public final class HttpRouter {
 
         this.origins = new CorsPolicy(settings);
         this.authorizer = new HttpAuthorizer(authenticator, origins, new HostHeaderCheck(settings));
-        this.delivery = new HttpResponseSender(settings.compression());
+        this.delivery = new HttpResponseSender(settings.get(ServerSettings.ENABLE_COMPRESSION));
         this.parameters = site.parameters();
         all.addAll(site.routes());
-        if (!settings.tableRoutes()) {
+        if (!settings.get(ServerSettings.TABLE_ROUTES)) {
             all.removeIf(route -> TablePaths.isTemplate(route.template()));
         }
         all.sort(Comparator.comparing(Route::template)
@@ -95,7 +98,10 @@ public final class HttpRouter {
                 config.addHttpHandler(HandlerType.HEAD, route.template(), handler, route.access());
             }
         }
-        config.error(500, ctx -> ProblemMapper.answerLate(ctx, settings.requestTimeoutMillis()));
+        config.error(
+                500,
+                ctx -> ProblemMapper.answerLate(
+                        ctx, settings.get(ServerSettings.REQUEST_TIMEOUT).toMillis()));
         config.exception(HttpResponseException.class, this::answer);
         config.exception(Exception.class, this::answer);
         config.after(this::finish);
@@ -113,7 +119,7 @@ public final class HttpRouter {
         ctx.attribute(OPENINGS, node.openings());
         ctx.header("X-Content-Type-Options", "nosniff");
         ctx.header("Cache-Control", "no-store"); // Routes with responses that may be cached override this.
-        if (settings.compression()) {
+        if (settings.get(ServerSettings.ENABLE_COMPRESSION)) {
             ctx.header("Vary", "Accept-Encoding");
         }
         boolean shared = origins.announce(ctx);
@@ -135,7 +141,7 @@ public final class HttpRouter {
         };
         ctx.attribute(TAKEN, release);
         feeds.offer(ctx);
-        counted.countBody(settings.limits().bodySize());
+        counted.countBody(settings.get(LimitSettings.BODY_SIZE));
         if (ctx.method().equals(HandlerType.OPTIONS)) {
             options(ctx, shared);
             ctx.skipRemainingHandlers();

@@ -1,6 +1,9 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.config.FileDescriptorBudget;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.net.Http2Protocol;
 import io.blockdb.server.net.SharedPortResources;
@@ -46,7 +49,7 @@ public final class HttpServer implements AutoCloseable {
     /** Null until the server listens. */
     private volatile @Nullable ServerConnector connector;
 
-    private final HttpSettings settings;
+    private final ServerConfig settings;
     private final HttpRequestLogger watch;
     private final HttpRouter routes;
     private final FeedConnectionLimiter feeds;
@@ -91,12 +94,12 @@ public final class HttpServer implements AutoCloseable {
             Metrics metrics,
             SharedPortResources traffic,
             Function<Executor, Application> sites) {
-        this.settings = HttpSettings.of(config);
+        this.settings = config;
         this.traffic = traffic;
-        this.headers = new HeaderDeadline(settings.limits().headerTimeout());
+        this.headers = new HeaderDeadline(settings.get(LimitSettings.HEADER_TIMEOUT));
         this.tls = certificates == null ? null : new TlsConnectorFactory(certificates, headers);
         this.watch = new HttpRequestLogger(traffic.log());
-        this.feeds = new FeedConnectionLimiter(settings.connectionsMax(), traffic.limits());
+        this.feeds = new FeedConnectionLimiter(FileDescriptorBudget.of(settings).connections(), traffic.limits());
         Application site = sites.apply(answers());
         this.forwarder = site.relay();
         this.grpc = site.grpc();
@@ -118,8 +121,8 @@ public final class HttpServer implements AutoCloseable {
         config.startup.startupWatcherEnabled = false;
         config.router.ignoreTrailingSlashes = false;
         config.http.prefer405over404 = true;
-        config.http.maxRequestSize = settings.limits().bodySize();
-        config.http.asyncTimeout = settings.requestTimeoutMillis();
+        config.http.maxRequestSize = settings.get(LimitSettings.BODY_SIZE);
+        config.http.asyncTimeout = settings.get(ServerSettings.REQUEST_TIMEOUT).toMillis();
         config.http.responseBufferSize = COPIED_AT_ONCE;
         config.http.compressionStrategy = CompressionStrategy.NONE; // Delivery compresses.
         config.jetty.threadPool = traffic.pool();
@@ -139,13 +142,13 @@ public final class HttpServer implements AutoCloseable {
 
     private void limit(HttpConfiguration http) {
         http.setUriCompliance(UriCompliance.UNSAFE);
-        http.setRequestHeaderSize(settings.limits().headerSize());
+        http.setRequestHeaderSize(settings.get(LimitSettings.HEADER_SIZE));
         http.setSendServerVersion(false);
         http.setHeaderCacheSize(
                 0); // Jetty's 1024 take 100 KB for each connection, and thousands of idle connections filled the heap.
         http.setOutputBufferSize(HttpResponseSender.AT_ONCE);
         http.setOutputAggregationSize(HttpResponseSender.AT_ONCE);
-        http.setIdleTimeout(settings.limits().idleTimeout().toMillis());
+        http.setIdleTimeout(settings.get(LimitSettings.IDLE_TIMEOUT).toMillis());
     }
 
     private ServerConnector connector(Server server, HttpConfiguration http) {
@@ -155,10 +158,10 @@ public final class HttpServer implements AutoCloseable {
         if (grpc != null) {
             made.addConnectionFactory(new GrpcConnectionFactory(http, grpc, tls != null));
         }
-        made.setHost(settings.host());
-        made.setPort(settings.port());
+        made.setHost(settings.get(ServerSettings.HOST));
+        made.setPort(settings.get(ServerSettings.PORT));
         made.setAcceptQueueSize(ACCEPT_QUEUE);
-        made.setIdleTimeout(settings.limits().idleTimeout().toMillis());
+        made.setIdleTimeout(settings.get(LimitSettings.IDLE_TIMEOUT).toMillis());
         try {
             made.open(); // here, so that the caller reports an address that is in use, and not Javalin's log
         } catch (IOException e) {
@@ -171,13 +174,15 @@ public final class HttpServer implements AutoCloseable {
     private void wrap(Server server) {
         server.setRequestLog(watch);
         server.setHandler(feeds.handler(answers())); // in place of Javalin's statistics, which nobody reads
-        server.insertHandler(new FastPathHandler(routes, settings.requestTimeoutMillis(), traffic.threads()));
+        server.insertHandler(new FastPathHandler(
+                routes, settings.get(ServerSettings.REQUEST_TIMEOUT).toMillis(), traffic.threads()));
         server.insertHandler(headers.handler());
         server.addBean(headers);
         server.insertHandler(new GracefulHandler());
-        server.setStopTimeout(settings.shutdownTimeoutMillis());
+        server.setStopTimeout(settings.get(ServerSettings.SHUTDOWN_TIMEOUT).toMillis());
         server.setErrorHandler(new JettyErrorHandler());
-        server.addBean(new NetworkConnectionLimit(settings.connectionsMax(), server));
+        server.addBean(
+                new NetworkConnectionLimit(FileDescriptorBudget.of(settings).connections(), server));
     }
 
     /**

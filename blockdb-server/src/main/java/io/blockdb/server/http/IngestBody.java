@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.InputSanitizer;
@@ -23,10 +24,10 @@ public final class IngestBody {
     private IngestBody() {}
 
     /** Calls the handler once the body has arrived. A slow body gets 503, because shippers drop it after a 400. */
-    public static Handler first(ServerConfig.Limits limits, Handler next) {
+    public static Handler first(ServerConfig config, Handler next) {
         Handler reading = RequestBodyReader.ofAnyType(
-                limits.bodySize(),
-                limits.bodyTimeout(),
+                config.get(LimitSettings.BODY_SIZE),
+                config.get(LimitSettings.BODY_TIMEOUT),
                 () -> new HttpProblem(HttpProblem.Kind.NOT_READY, "the body arrived too slowly: repeat the request")
                         .retryAfter(1),
                 next);

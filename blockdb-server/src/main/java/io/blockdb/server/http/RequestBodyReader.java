@@ -1,5 +1,6 @@
 package io.blockdb.server.http;
 
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.InputSanitizer;
@@ -69,8 +70,8 @@ public final class RequestBodyReader {
     }
 
     /** As {@link #small}, for a body with keys and values. */
-    public static Handler first(ServerConfig.Limits limits, Handler next) {
-        return first(limits.bodySize(), limits.bodyTimeout(), next);
+    public static Handler first(ServerConfig config, Handler next) {
+        return first(config.get(LimitSettings.BODY_SIZE), config.get(LimitSettings.BODY_TIMEOUT), next);
     }
 
     /**

@@ -5,10 +5,12 @@ import io.blockdb.bucket.Bucket;
 import io.blockdb.bucket.Buckets;
 import io.blockdb.db.BackupRefusedException;
 import io.blockdb.db.ContinuousBackup;
+import io.blockdb.server.config.BackupSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.node.Node;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +43,7 @@ public final class BackupTask implements AutoCloseable {
     private static final long CLOSE_MILLIS = 3000;
 
     private final Node node;
-    private final ServerConfig.Backup settings;
+    private final ServerConfig config;
     private final Bucket dataDirectory;
     private final @Nullable Thread thread;
 
@@ -73,15 +75,16 @@ public final class BackupTask implements AutoCloseable {
     /** Begins to work, if the settings name a bucket. */
     public BackupTask(Node node, ServerConfig config) {
         this.node = node;
-        this.settings = config.backup();
-        this.dataDirectory =
-                Buckets.open(config.database().dataDir().toAbsolutePath().toString(), Map.of());
+        this.config = config;
+        this.dataDirectory = Buckets.open(
+                config.get(DatabaseSettings.DATA_DIR).toAbsolutePath().toString(), Map.of());
         BackupFeed feed = BackupFeed.of(node);
-        Bucket bucket = settings.bucket();
+        Bucket bucket = config.backupBucket();
         if (bucket == null) {
             thread = null;
         } else {
-            ContinuousBackup backup = new ContinuousBackup(bucket, settings.lock(), feed.shards(), feed.cuts());
+            ContinuousBackup backup =
+                    new ContinuousBackup(bucket, config.get(BackupSettings.LOCK), feed.shards(), feed.cuts());
             thread = new Thread(() -> run(backup), "blockdb-backup");
             thread.setDaemon(true);
             thread.start();
@@ -168,7 +171,7 @@ public final class BackupTask implements AutoCloseable {
     }
 
     private void run(ContinuousBackup backup) {
-        long interval = settings.interval().toNanos();
+        long interval = config.get(BackupSettings.INTERVAL).toNanos();
         long retry = 0;
         for (boolean last = false; !last && !hasStopped(); ) {
             long begin = System.nanoTime();

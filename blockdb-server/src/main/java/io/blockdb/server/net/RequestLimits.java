@@ -1,5 +1,6 @@
 package io.blockdb.server.net;
 
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.StoreException;
@@ -25,11 +26,11 @@ public final class RequestLimits {
     private final PerAddressLimiter watchers;
 
     /** No requests so far. */
-    public RequestLimits(ServerConfig.Limits limits) {
-        this.most = limits.requestsInFlight();
+    public RequestLimits(ServerConfig config) {
+        this.most = config.get(LimitSettings.REQUESTS_IN_FLIGHT);
         this.places = new Semaphore(most);
-        this.requests = new PerAddressLimiter(limits.requestsPerAddress());
-        this.watchers = new PerAddressLimiter(limits.watchersPerAddress());
+        this.requests = new PerAddressLimiter(config.get(LimitSettings.REQUESTS_PER_ADDRESS));
+        this.watchers = new PerAddressLimiter(config.get(LimitSettings.WATCHERS_PER_ADDRESS));
     }
 
     /**

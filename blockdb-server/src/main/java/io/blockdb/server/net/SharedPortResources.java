@@ -1,6 +1,8 @@
 package io.blockdb.server.net;
 
+import io.blockdb.server.config.LoggingSettings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.metrics.Metrics;
 import java.util.concurrent.Executor;
 import org.eclipse.jetty.util.VirtualThreads;
@@ -18,15 +20,14 @@ public record SharedPortResources(QueuedThreadPool pool, RequestLimits limits, R
 
     /** Uses one virtual thread for each request if the JDK has them. Slow clients then occupy no platform thread. */
     public static SharedPortResources of(ServerConfig config, Metrics metrics) {
-        QueuedThreadPool pool = new QueuedThreadPool(config.server().threadsMax(), THREADS_MIN);
+        QueuedThreadPool pool = new QueuedThreadPool(config.get(ServerSettings.THREADS_MAX), THREADS_MIN);
         pool.setName("blockdb-http");
         if (VirtualThreads.areSupported()) {
             pool.setVirtualThreadsExecutor(VirtualThreads.getDefaultVirtualThreadsExecutor());
         }
-        RequestLimits limits = new RequestLimits(config.limits());
+        RequestLimits limits = new RequestLimits(config);
         metrics.gauge("blockdb_http_requests_in_flight", "Requests in progress.", limits::inFlight);
-        return new SharedPortResources(
-                pool, limits, new RequestLog(metrics, config.logging().slowRequest()));
+        return new SharedPortResources(pool, limits, new RequestLog(metrics, config.get(LoggingSettings.SLOW_REQUEST)));
     }
 
     /** Runs tasks that may block. */

@@ -7,7 +7,9 @@ import io.blockdb.raft.RaftMember;
 import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.calls.MemberRefusedException;
 import io.blockdb.raft.calls.NotServedException;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.charset.StandardCharsets;
@@ -47,10 +49,10 @@ public final class MemberNode extends ReplicaNode {
                 config,
                 new DiskSpaceMonitor(
                         options.environment().fileSystem(),
-                        config.database().dataDir(),
-                        config.database().diskWatermark()),
+                        config.get(DatabaseSettings.DATA_DIR),
+                        config.get(DatabaseSettings.DISK_WATERMARK)),
                 options.environment().clock()::micros);
-        this.shards = config.cluster().shards() > 1 ? new NodeShards(this) : null;
+        this.shards = config.get(ClusterSettings.SHARDS) > 1 ? new NodeShards(this) : null;
         this.options = options.withOpeningCancelled(() -> stopped);
     }
 
@@ -170,7 +172,7 @@ public final class MemberNode extends ReplicaNode {
             return ClusterHealthBuilder.of(
                     fresh ? replicas.topology() : replicas.lastTopology(),
                     replicas.count(),
-                    config.cluster().replicationFactor());
+                    config.get(ClusterSettings.REPLICATION_FACTOR));
         }
         List<MemberStatus> recent = held.recentMembers();
         return ClusterHealthBuilder.of(fresh || recent.isEmpty() ? held.members() : recent);

@@ -5,9 +5,12 @@ import io.blockdb.raft.MemberConfig;
 import io.blockdb.raft.MemberTimeouts;
 import io.blockdb.raft.calls.ClusterSecret;
 import io.blockdb.raft.calls.MemberCertificate;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.Peer;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.security.tls.Certificates;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -28,40 +31,39 @@ final class MemberSettings {
      * @throws UnavailableException if this server's own address is not known yet
      */
     static MemberConfig of(ServerConfig config, Options options) throws IOException {
-        ServerConfig.Cluster cluster = config.cluster();
-        ServerConfig.Server server = config.server();
-        List<Peer> peers = new ArrayList<>(cluster.peers());
-        String join = cluster.join();
+        List<Peer> peers = new ArrayList<>(config.peers());
+        String join = config.get(ClusterSettings.JOIN).orElse(null);
         if (join != null) {
             peers.add(Peer.at(join));
         }
-        int raftPort = cluster.raftPort() == 0 ? Peer.raftPort(server.port()) : cluster.raftPort();
-        String host = advertisedHost(server.host(), cluster, peers);
-        ServerConfig.MemberFiles certificate = cluster.certificate();
+        int raftPort = config.get(ClusterSettings.RAFT_PORT) == 0
+                ? Peer.raftPort(config.get(ServerSettings.PORT))
+                : config.get(ClusterSettings.RAFT_PORT);
+        String host = advertisedHost(config.get(ServerSettings.HOST), config, peers);
         return new MemberConfig(
-                cluster.nodeId(),
-                server.host(),
+                config.get(ClusterSettings.NODE_ID),
+                config.get(ServerSettings.HOST),
                 raftPort,
                 host + ":" + raftPort,
-                host + ":" + server.port(),
+                host + ":" + config.get(ServerSettings.PORT),
                 peers.stream().map(peer -> peer.host() + ":" + peer.raftPort()).toList(),
                 join != null,
                 new MemberTimeouts(
-                        cluster.heartbeatInterval(),
-                        cluster.electionTimeout(),
-                        cluster.maxClockSkew(),
-                        cluster.watchdogTimeout()),
-                config.database().dataDir(),
+                        config.get(ClusterSettings.HEARTBEAT_INTERVAL),
+                        config.get(ClusterSettings.ELECTION_TIMEOUT),
+                        config.get(ClusterSettings.MAX_CLOCK_SKEW),
+                        config.get(ClusterSettings.WATCHDOG_TIMEOUT)),
+                config.get(DatabaseSettings.DATA_DIR),
                 options,
-                certificate == null
-                        ? secret(cluster)
-                        : Certificates.readMember(certificate, config.tls(), MemberCertificate::new),
+                config.get(ClusterSettings.CERTIFICATE).isEmpty()
+                        ? secret(config)
+                        : Certificates.readMember(config, MemberCertificate::new),
                 true); // Whether it may be unprotected was decided when the server started (Exposure).
     }
 
-    private static @Nullable ClusterSecret secret(ServerConfig.Cluster cluster) throws IOException {
-        Path file = cluster.secretFile();
-        String text = cluster.secret();
+    private static @Nullable ClusterSecret secret(ServerConfig config) throws IOException {
+        Path file = config.get(ClusterSettings.SECRET_FILE).orElse(null);
+        String text = config.get(ClusterSettings.SECRET).orElse(null);
         if (text == null && file != null) {
             text = Files.readString(file).strip();
         }
@@ -76,9 +78,8 @@ final class MemberSettings {
      * The host under which the other members reach this one: the one in its own entry in the list of peers, else the one that it
      * listens on. A server that listens on all addresses takes the one from which it reaches a peer.
      */
-    private static String advertisedHost(String listening, ServerConfig.Cluster cluster, List<Peer> peers)
-            throws IOException {
-        Peer own = cluster.own();
+    private static String advertisedHost(String listening, ServerConfig config, List<Peer> peers) throws IOException {
+        Peer own = config.ownPeer();
         if (own != null) {
             return own.host();
         }

@@ -9,6 +9,7 @@ import io.blockdb.raft.ShardSettings;
 import io.blockdb.raft.ShardedMember;
 import io.blockdb.raft.placement.ClusterTopology;
 import io.blockdb.raft.placement.ReplicaStatus;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.shards.ShardedStore;
 import io.blockdb.shards.Shards;
@@ -54,9 +55,13 @@ public final class NodeShards {
     }
 
     RaftMember start(MemberConfig settings) throws IOException {
-        ServerConfig.Cluster cluster = member.config.cluster();
+        ServerConfig config = member.config;
         ShardedMember replicas = new ShardedMember(
-                settings, new ShardSettings(count(), cluster.replicationFactor(), cluster.moveBytesPerSecond()));
+                settings,
+                new ShardSettings(
+                        count(),
+                        config.get(ClusterSettings.REPLICATION_FACTOR),
+                        config.get(ClusterSettings.MOVE_BYTES_PER_SECOND)));
         RaftMember first = replicas.start();
         created.complete(new Shards(replicas, settings));
         return first;
@@ -80,7 +85,8 @@ public final class NodeShards {
         ClusterTopology topology = created.join().replicas().lastTopology();
         String problem = problem(topology);
         int wanted = Math.min(
-                member.config.cluster().replicationFactor(), topology.members().size());
+                member.config.get(ClusterSettings.REPLICATION_FACTOR),
+                topology.members().size());
         for (int shard = 1; shard < count() && problem.isEmpty(); shard++) {
             if (topology.voters(shard).size() < wanted) {
                 problem = "shard " + shard + " has " + topology.voters(shard).size() + " of " + wanted
@@ -118,7 +124,7 @@ public final class NodeShards {
 
     /** The number of shards. */
     public int count() {
-        return member.config.cluster().shards();
+        return member.config.get(ClusterSettings.SHARDS);
     }
 
     /**

@@ -8,6 +8,7 @@ import io.blockdb.ledger.DiskFullException;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.raft.MemberStatus;
 import io.blockdb.raft.RaftMember;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.Consistency;
 import java.io.IOException;
@@ -147,14 +148,14 @@ abstract class ReplicaNode extends LocalNode {
     public ClusterStatus cluster() {
         RaftMember held = started();
         if (held == null || isStopped()) {
-            return new ClusterStatus(config.cluster().name(), nodeId(), CANDIDATE, 0, "", List.of(), 0, "");
+            return new ClusterStatus(config.get(ClusterSettings.NAME), nodeId(), CANDIDATE, 0, "", List.of(), 0, "");
         }
         List<MemberStatus> members = held.members();
         MemberStatus self = members.get(0);
         long now = micros.getAsLong();
         long longest = members.stream().mapToLong(MemberStatus::blocks).max().orElse(0);
         return new ClusterStatus(
-                config.cluster().name(),
+                config.get(ClusterSettings.NAME),
                 nodeId(),
                 state(self),
                 self.term(),
@@ -192,7 +193,7 @@ abstract class ReplicaNode extends LocalNode {
 
     @Override
     public String nodeId() {
-        return config.cluster().nodeId();
+        return config.get(ClusterSettings.NODE_ID);
     }
 
     @Override

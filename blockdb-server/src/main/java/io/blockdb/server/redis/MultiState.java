@@ -2,6 +2,7 @@ package io.blockdb.server.redis;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.Revision;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
@@ -22,7 +23,7 @@ final class MultiState {
     /** They would change who runs the other commands, or replace the server. */
     private static final Set<String> FORBIDDEN = Set.of("auth", "hello", "clusterjoin");
 
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
     private final MemoryBudget.Account watchedMemory;
     private final MemoryBudget.Account queueMemory;
     private Map<RedisKey, Long> watched = new HashMap<>(0);
@@ -37,7 +38,7 @@ final class MultiState {
     private boolean broken;
 
     MultiState(RedisServices services) {
-        this.limits = services.limits();
+        this.config = services.config();
         this.watchedMemory = services.memory().forState();
         this.queueMemory = services.memory().forState();
     }
@@ -79,9 +80,10 @@ final class MultiState {
             return;
         }
         bytes += call.request().bytes();
-        if (calls.size() >= limits.batchOperations() || bytes > limits.batchSize()) {
-            throw new CommandException("ERR a transaction has at most " + limits.batchOperations() + " commands and "
-                    + limits.batchSize() + " bytes (limits.batch_size)");
+        if (calls.size() >= config.get(LimitSettings.BATCH_OPERATIONS)
+                || bytes > config.get(LimitSettings.BATCH_SIZE)) {
+            throw new CommandException("ERR a transaction has at most " + config.get(LimitSettings.BATCH_OPERATIONS)
+                    + " commands and " + config.get(LimitSettings.BATCH_SIZE) + " bytes (limits.batch_size)");
         }
         queueMemory.take(call.request().memory(), "this transaction");
         if (call.is("select")) {
@@ -100,8 +102,9 @@ final class MultiState {
             if (!watched.containsKey(named) && added.put(named, AtomicCommands.version(revision)) == null) {
                 size += key.length + RedisKey.OVERHEAD;
             }
-            if (watched.size() + added.size() > limits.batchOperations()) {
-                throw new CommandException("ERR a client watches at most " + limits.batchOperations() + " keys");
+            if (watched.size() + added.size() > config.get(LimitSettings.BATCH_OPERATIONS)) {
+                throw new CommandException(
+                        "ERR a client watches at most " + config.get(LimitSettings.BATCH_OPERATIONS) + " keys");
             }
         }
         watchedMemory.take(size, "watched keys");

@@ -2,6 +2,7 @@ package io.blockdb.server.redis;
 
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.service.Consistency;
 import io.blockdb.service.ErrorCode;
 import io.blockdb.service.MemoryBudget;
@@ -86,7 +87,12 @@ final class RedisCommandRunner {
     Keyspace.CommandContext terms() throws IOException {
         long millis = millis();
         return new Keyspace.CommandContext(
-                millis, millis, services.limits().valueSize(), services.deadline(), memory, client.store());
+                millis,
+                millis,
+                services.config().get(LimitSettings.VALUE_SIZE),
+                services.deadline(),
+                memory,
+                client.store());
     }
 
     private long millis() throws IOException {

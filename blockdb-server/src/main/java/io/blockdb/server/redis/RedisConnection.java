@@ -1,5 +1,6 @@
 package io.blockdb.server.redis;
 
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.MemoryBudget;
 import java.io.IOException;
@@ -86,7 +87,7 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
         this.services = services;
         this.executor = new ConnectionExecutor(answers, this::close);
         this.client = client;
-        this.reader = new RedisRequestReader(services.limits().bodySize());
+        this.reader = new RedisRequestReader(services.config().get(LimitSettings.BODY_SIZE));
         this.reply = new RedisReply(services.memory().forRequest());
         this.input = services.memory().forRequest();
         this.session = new RedisSession(services, client, reply, executor, batcher, this);
@@ -168,11 +169,11 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
 
     /** Waits for the next command. */
     private void await() {
-        ServerConfig.Limits limits = services.limits();
+        ServerConfig config = services.config();
         if (reader.isWithin()) {
-            setTimeout(limits.bodyTimeout());
+            setTimeout(config.get(LimitSettings.BODY_TIMEOUT));
         } else {
-            setTimeout(client.isAdmitted() ? Duration.ZERO : limits.headerTimeout());
+            setTimeout(client.isAdmitted() ? Duration.ZERO : config.get(LimitSettings.HEADER_TIMEOUT));
         }
         listen();
     }
@@ -312,7 +313,7 @@ final class RedisConnection extends AbstractConnection.NonBlocking {
                 if (!getEndPoint().flush(output)) {
                     writing = true;
                     reader.keep();
-                    setTimeout(services.limits().idleTimeout());
+                    setTimeout(services.config().get(LimitSettings.IDLE_TIMEOUT));
                     getEndPoint().write(Callback.from(this::sentLater, failure -> close()), output);
                     listen();
                     return false;

@@ -1,7 +1,10 @@
 package io.blockdb.server.redis;
 
 import io.blockdb.server.config.FileDescriptorBudget;
+import io.blockdb.server.config.LimitSettings;
+import io.blockdb.server.config.RedisSettings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.metrics.Metrics;
 import io.blockdb.server.net.TlsContext;
 import io.blockdb.server.net.WriteResponseExecutor;
@@ -96,7 +99,7 @@ public final class RedisServer implements AutoCloseable {
             String version,
             Function<String, CompletableFuture<?>> joins)
             throws IOException {
-        QueuedThreadPool threads = new QueuedThreadPool(config.server().threadsMax());
+        QueuedThreadPool threads = new QueuedThreadPool(config.get(ServerSettings.THREADS_MAX));
         threads.setName("blockdb-redis");
         Server server = new Server(threads);
         TlsContext tls = certificates == null ? null : new TlsContext(certificates);
@@ -114,15 +117,15 @@ public final class RedisServer implements AutoCloseable {
                 keepAlive(socket);
             }
         };
-        connector.setHost(config.server().host());
-        connector.setPort(config.redis().port());
+        connector.setHost(config.get(ServerSettings.HOST));
+        connector.setPort(config.get(RedisSettings.PORT));
         connector.setAcceptQueueSize(ACCEPT_QUEUE);
         connector.setIdleTimeout(0);
         try {
             connector.open();
         } catch (IOException e) {
-            throw new IOException("cannot listen on " + config.server().host() + ":"
-                    + config.redis().port() + " for the Redis protocol (redis.port): " + e.getMessage());
+            throw new IOException("cannot listen on " + config.get(ServerSettings.HOST) + ":"
+                    + config.get(RedisSettings.PORT) + " for the Redis protocol (redis.port): " + e.getMessage());
         }
         RedisServer redis = new RedisServer(connector, tls, config, version, joins);
         redis.serve(node, authenticator, memory, metrics);
@@ -157,12 +160,12 @@ public final class RedisServer implements AutoCloseable {
                 .with(List.of(
                         StringCommands.all(),
                         ExpiryCommands.all(),
-                        new KeyCommands(config.limits().pageEntries()).all(),
+                        new KeyCommands(config.get(LimitSettings.PAGE_ENTRIES)).all(),
                         SessionCommands.all(),
                         PubSubCommands.all()));
         LongAdder received = new LongAdder();
         // Commands that take long leave threads for the others.
-        int threads = config.server().threadsMax();
+        int threads = config.get(ServerSettings.THREADS_MAX);
         Executor workers = new WriteResponseExecutor(server.getThreadPool(), Math.max(1, threads / 2));
         Executor scanners = new WriteResponseExecutor(server.getThreadPool(), Math.max(1, threads / 4));
         RedisServices services = new RedisServices(
@@ -275,7 +278,8 @@ public final class RedisServer implements AutoCloseable {
         connector.close();
         factory.open.forEach(RedisConnection::endSoon);
         while (!factory.open.isEmpty()
-                && System.nanoTime() - begun < config.server().shutdownTimeout().toNanos()) {
+                && System.nanoTime() - begun
+                        < config.get(ServerSettings.SHUTDOWN_TIMEOUT).toNanos()) {
             LockSupport.parkNanos(LOOK_NANOS);
         }
         try {

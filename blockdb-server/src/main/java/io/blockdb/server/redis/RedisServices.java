@@ -1,6 +1,7 @@
 package io.blockdb.server.redis;
 
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.service.Deadline;
@@ -34,12 +35,8 @@ record RedisServices(
         Executor workers,
         Executor scanners,
         LongAdder received) {
-    ServerConfig.Limits limits() {
-        return config.limits();
-    }
-
     /** The deadline of a command that begins now. */
     Deadline deadline() {
-        return new Deadline(config.server().requestTimeout());
+        return new Deadline(config.get(ServerSettings.REQUEST_TIMEOUT));
     }
 }

@@ -4,6 +4,7 @@ import io.blockdb.access.ApiToken;
 import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
 import io.blockdb.db.Principals;
+import io.blockdb.server.config.AuthSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.Node;
 import java.io.IOException;
@@ -48,7 +49,7 @@ public final class CallerAuthenticator {
     /** Maximum length of the header: enough for a name and a password, in UTF-8 and base64. */
     private static final int HEADER_LENGTH_MAX = 8192;
 
-    private final ServerConfig.Auth settings;
+    private final ServerConfig config;
     private final Node node;
     private final InstantSource clock;
     private final InstantSource calendar;
@@ -61,8 +62,8 @@ public final class CallerAuthenticator {
     private final AuditTrail trail = new AuditTrail();
 
     /** A gate that uses one clock for everything. */
-    public CallerAuthenticator(ServerConfig.Auth settings, Node node, InstantSource clock) {
-        this(settings, node, clock, clock);
+    public CallerAuthenticator(ServerConfig config, Node node, InstantSource clock) {
+        this(config, node, clock, clock);
     }
 
     /**
@@ -72,15 +73,15 @@ public final class CallerAuthenticator {
      * @param clock measures sessions and lockouts; must never jump
      * @param calendar the current time, which decides whether tokens have expired
      */
-    public CallerAuthenticator(ServerConfig.Auth settings, Node node, InstantSource clock, InstantSource calendar) {
-        this.settings = settings;
+    public CallerAuthenticator(ServerConfig config, Node node, InstantSource clock, InstantSource calendar) {
+        this.config = config;
         this.node = node;
         this.clock = clock;
         this.calendar = calendar;
-        this.sessions = new LoginSessions(settings.sessionDuration());
-        int failures = settings.lockoutFailures();
-        Duration first = settings.lockoutTime();
-        Duration longest = settings.lockoutTimeMax();
+        this.sessions = new LoginSessions(config.get(AuthSettings.SESSION_DURATION));
+        int failures = config.get(AuthSettings.LOCKOUT_FAILURES);
+        Duration first = config.get(AuthSettings.LOCKOUT_TIME);
+        Duration longest = config.get(AuthSettings.LOCKOUT_TIME_MAX);
         this.pairs = new Lockout(failures, first, longest);
         Duration fading = longest.dividedBy(failures);
         this.sources = new Lockout(SOURCE_FACTOR * failures, first, longest, fading);
@@ -104,12 +105,12 @@ public final class CallerAuthenticator {
 
     /** Whether callers must authenticate. */
     public boolean enabled() {
-        return settings.enabled();
+        return config.get(AuthSettings.ENABLED);
     }
 
     /** PBKDF2 iterations for new passwords. */
     public int passwordRounds() {
-        return settings.passwordRounds();
+        return config.get(AuthSettings.PASSWORD_ROUNDS);
     }
 
     /** The audit trail. */
@@ -126,12 +127,12 @@ public final class CallerAuthenticator {
      * @throws IOException if the principals cannot be read
      */
     public Caller admit(RequestMetadata facts, boolean reading) throws IOException {
-        if (!settings.enabled()) {
+        if (!config.get(AuthSettings.ENABLED)) {
             return Caller.ANYBODY;
         }
         String header = facts.authorization();
         if (header == null) {
-            if (reading && !settings.requireAuthForReads()) {
+            if (reading && !config.get(AuthSettings.REQUIRE_AUTH_FOR_READS)) {
                 return Caller.READER;
             }
             throw new UnauthorizedException("authentication is required: send a token (Authorization: Bearer …)"
@@ -149,7 +150,7 @@ public final class CallerAuthenticator {
      */
     public Caller forwardedCaller(String principal) throws IOException {
         if (principal.isEmpty()) {
-            return settings.enabled() ? Caller.NOBODY : Caller.ANYBODY;
+            return config.get(AuthSettings.ENABLED) ? Caller.NOBODY : Caller.ANYBODY;
         }
         Caller.AuthenticationBasis proof = new Caller.AuthenticationBasis(null, -1, entries());
         Principal known = node.principals().find(principal);
@@ -273,7 +274,9 @@ public final class CallerAuthenticator {
         LoginSessions.NewSession opened = sessions.open(proven.principal().id(), proven.credential(), clock.instant());
         trail.done(facts, proven.principal().id(), "logged in");
         return new Login(
-                proven.principal(), opened.token(), micros(calendar.instant().plus(settings.sessionDuration())));
+                proven.principal(),
+                opened.token(),
+                micros(calendar.instant().plus(config.get(AuthSettings.SESSION_DURATION))));
     }
 
     /**
@@ -316,8 +319,8 @@ public final class CallerAuthenticator {
             if (known != null) {
                 return known;
             }
-            Principals.Proven proven =
-                    node.principals().byPassword(name, password.toCharArray(), settings.passwordRounds());
+            Principals.Proven proven = node.principals()
+                    .byPassword(name, password.toCharArray(), config.get(AuthSettings.PASSWORD_ROUNDS));
             Instant now = clock.instant();
             if (proven == null) {
                 pairs.failed(pair(name, source), now);

@@ -2,6 +2,7 @@ package io.blockdb.server.transactions;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.security.GuardedTx;
 import io.blockdb.service.Entry;
@@ -45,7 +46,7 @@ public final class MeteredTx {
 
     private final GuardedTx transaction;
     private final boolean readOnly;
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
     private final MemoryBudget.Account memory;
     private final MemoryBudget.Account answer;
     private final Set<ByteBuffer> read = new HashSet<>();
@@ -56,10 +57,10 @@ public final class MeteredTx {
     private long bytes;
     private long answered;
 
-    MeteredTx(GuardedTx transaction, boolean readOnly, ServerConfig.Limits limits, MemoryBudget budget) {
+    MeteredTx(GuardedTx transaction, boolean readOnly, ServerConfig config, MemoryBudget budget) {
         this.transaction = transaction;
         this.readOnly = readOnly;
-        this.limits = limits;
+        this.config = config;
         this.memory = budget.forState();
         this.answer = budget.forRequest();
         keep(OWN_BYTES);
@@ -90,11 +91,13 @@ public final class MeteredTx {
     }
 
     private void fit(int keys, long moreBytes) {
-        if (keys > limits.batchOperations() || bytes + moreBytes > limits.batchSize()) {
+        if (keys > config.get(LimitSettings.BATCH_OPERATIONS)
+                || bytes + moreBytes > config.get(LimitSettings.BATCH_SIZE)) {
             throw new StoreException(
                     ErrorCode.TOO_LARGE,
-                    "a transaction reads at most " + limits.batchOperations() + " keys and writes as many, with "
-                            + limits.batchSize() + " bytes of keys and values; begin it with read_only to read more");
+                    "a transaction reads at most " + config.get(LimitSettings.BATCH_OPERATIONS)
+                            + " keys and writes as many, with " + config.get(LimitSettings.BATCH_SIZE)
+                            + " bytes of keys and values; begin it with read_only to read more");
         }
     }
 

@@ -65,7 +65,7 @@ public final class OpenTransactions implements AutoCloseable {
     private static final int IDLE_SECONDS = 10;
 
     private final Node node;
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
     private final MemoryBudget memory;
     private final ThreadPoolExecutor threads;
     private final SecureRandom random = new SecureRandom();
@@ -96,9 +96,9 @@ public final class OpenTransactions implements AutoCloseable {
     }
 
     /** No transactions so far. */
-    public OpenTransactions(Node node, ServerConfig.Limits limits, MemoryBudget memory) {
+    public OpenTransactions(Node node, ServerConfig config, MemoryBudget memory) {
         this.node = node;
-        this.limits = limits;
+        this.config = config;
         this.memory = memory;
         int most = Math.max(
                 node.shards() == null ? THREADS_MIN : THREADS_FOR_SHARDS,
@@ -146,7 +146,7 @@ public final class OpenTransactions implements AutoCloseable {
                                     ErrorCode.BUSY,
                                     "this server already has " + OPEN_MAX + " open transactions, the maximum");
                         }
-                        MeteredTx counted = new MeteredTx(begun, begun.readOnly(), limits, memory);
+                        MeteredTx counted = new MeteredTx(begun, begun.readOnly(), config, memory);
                         add(new OpenTransaction(id, guard.caller().id(), openings, begun, counted), timeout);
                         return id;
                     } catch (RuntimeException e) {

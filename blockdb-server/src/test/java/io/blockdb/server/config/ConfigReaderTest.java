@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.io.UserPath;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -31,10 +32,10 @@ class ConfigReaderTest {
 
         LoadedConfig loaded = new ConfigReader(Map.of("server.port", "3"), environment, file).read();
 
-        assertEquals(3, loaded.config().server().port());
-        assertEquals("from.environment", loaded.config().server().host());
-        assertEquals(7, loaded.config().server().maxConnections());
-        assertEquals(Duration.ofSeconds(30), loaded.config().server().requestTimeout());
+        assertEquals(3, loaded.config().get(ServerSettings.PORT));
+        assertEquals("from.environment", loaded.config().get(ServerSettings.HOST));
+        assertEquals(7, loaded.config().get(ServerSettings.MAX_CONNECTIONS));
+        assertEquals(Duration.ofSeconds(30), loaded.config().get(ServerSettings.REQUEST_TIMEOUT));
         assertTrue(line(loaded, "port =").endsWith("# --port"), line(loaded, "port ="));
         assertTrue(line(loaded, "host =").endsWith("# BLOCKDB_HOST"), line(loaded, "host ="));
         assertTrue(line(loaded, "max_connections =").endsWith("settings.toml:4:1"), line(loaded, "max_connections ="));
@@ -57,23 +58,18 @@ class ConfigReaderTest {
         ServerConfig config =
                 new ConfigReader(Map.of(), environment, null).read().config();
 
-        assertEquals(Path.of("/d"), config.database().dataDir());
-        assertEquals("info,io.blockdb.raft=trace", config.logging().level().toString());
-        assertEquals("h", config.server().host());
-        assertEquals(9, config.server().port());
-        assertEquals("n3", config.cluster().nodeId());
+        assertEquals(Path.of("/d"), config.get(DatabaseSettings.DATA_DIR));
         assertEquals(
-                List.of(new Peer("n4", "a", 1, 1001), new Peer("n5", "b", 2, 1002)),
-                config.cluster().peers());
-        assertEquals(Path.of("x.log"), config.logging().file());
-        assertEquals(
-                "n3", read(Map.of("BLOCKDB_NODE_ID", "n3")).config().cluster().nodeId());
+                "info,io.blockdb.raft=trace", config.get(LoggingSettings.LEVEL).toString());
+        assertEquals("h", config.get(ServerSettings.HOST));
+        assertEquals(9, config.get(ServerSettings.PORT));
+        assertEquals("n3", config.get(ClusterSettings.NODE_ID));
+        assertEquals(List.of(new Peer("n4", "a", 1, 1001), new Peer("n5", "b", 2, 1002)), config.peers());
+        assertEquals(Path.of("x.log"), config.get(LoggingSettings.FILE).orElse(null));
+        assertEquals("n3", read(Map.of("BLOCKDB_NODE_ID", "n3")).config().get(ClusterSettings.NODE_ID));
         assertEquals(
                 1 << 20,
-                read(Map.of("BLOCKDB_LIMITS_BODY_SIZE", "1MB"))
-                        .config()
-                        .limits()
-                        .bodySize());
+                read(Map.of("BLOCKDB_LIMITS_BODY_SIZE", "1MB")).config().get(LimitSettings.BODY_SIZE));
     }
 
     @Test
@@ -147,7 +143,8 @@ class ConfigReaderTest {
     void secretComesFromTheEnvironmentAndIsNeverShown() throws Exception {
         LoadedConfig loaded = read(Map.of("BLOCKDB_TLS_KEY_PASSWORD", "open sesame"));
 
-        assertEquals("open sesame", loaded.config().tls().keyPassword());
+        assertEquals(
+                "open sesame", loaded.config().get(TlsSettings.KEY_PASSWORD).orElse(null));
         assertFalse(loaded.effective().contains("sesame"), loaded.effective());
         assertTrue(loaded.effective().contains("# key_password is set, but not shown"), loaded.effective());
         String refused = mistakes(file("[tls]", "key_password = \"sesame\""));
@@ -167,7 +164,7 @@ class ConfigReaderTest {
     void kubernetesServiceVariablesAreNotPorts() throws Exception {
         LoadedConfig loaded = read(Map.of("BLOCKDB_PORT", "tcp://10.0.0.1:8080"));
 
-        assertEquals(8080, loaded.config().server().port());
+        assertEquals(8080, loaded.config().get(ServerSettings.PORT));
         assertTrue(loaded.notes().get(0).startsWith("BLOCKDB_PORT=tcp://10.0.0.1:8080 is ignored"), "said");
     }
 
@@ -195,11 +192,7 @@ class ConfigReaderTest {
 
         assertEquals(
                 23010,
-                new ConfigReader(Map.of(), Map.of(), file)
-                        .read()
-                        .config()
-                        .server()
-                        .port());
+                new ConfigReader(Map.of(), Map.of(), file).read().config().get(ServerSettings.PORT));
     }
 
     @Test
@@ -221,11 +214,12 @@ class ConfigReaderTest {
                 .read()
                 .config();
 
-        assertEquals(home.resolve("ledger"), config.database().dataDir());
-        assertEquals(home.resolve("backup"), config.database().backupDir());
-        assertEquals(home, config.database().anchorPath());
-        assertEquals(home.resolve("a.log"), config.logging().file());
-        assertEquals(home.resolve("key.pem"), config.tls().key());
+        assertEquals(home.resolve("ledger"), config.get(DatabaseSettings.DATA_DIR));
+        assertEquals(
+                home.resolve("backup"), config.get(DatabaseSettings.BACKUP_DIR).orElse(null));
+        assertEquals(home, config.get(DatabaseSettings.ANCHOR_PATH).orElse(null));
+        assertEquals(home.resolve("a.log"), config.get(LoggingSettings.FILE).orElse(null));
+        assertEquals(home.resolve("key.pem"), config.get(TlsSettings.KEY).orElse(null));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.blockdb.db.Options;
+import io.blockdb.settings.DatabaseSettings;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -16,14 +17,14 @@ class ServerConfigTest {
     void theDefaultsAreThoseOfTheKeptCommands() {
         ServerConfig config = ServerConfig.defaults();
 
-        assertEquals("127.0.0.1", config.server().host());
-        assertEquals(8080, config.server().port());
-        assertEquals(Path.of("./blockdb_data"), config.database().dataDir());
-        assertEquals("node1", config.cluster().nodeId());
-        assertEquals(List.of(), config.cluster().peers());
-        assertEquals(Duration.ofSeconds(30), config.server().requestTimeout());
-        assertEquals(Duration.ofHours(24), config.auth().sessionDuration());
-        assertEquals(12 << 20, config.limits().bodySize());
+        assertEquals("127.0.0.1", config.get(ServerSettings.HOST));
+        assertEquals(8080, config.get(ServerSettings.PORT));
+        assertEquals(Path.of("./blockdb_data"), config.get(DatabaseSettings.DATA_DIR));
+        assertEquals("node1", config.get(ClusterSettings.NODE_ID));
+        assertEquals(List.of(), config.peers());
+        assertEquals(Duration.ofSeconds(30), config.get(ServerSettings.REQUEST_TIMEOUT));
+        assertEquals(Duration.ofHours(24), config.get(AuthSettings.SESSION_DURATION));
+        assertEquals(12 << 20, config.get(LimitSettings.BODY_SIZE));
     }
 
     @Test
@@ -68,7 +69,7 @@ class ServerConfigTest {
     void toStringShowsNoSecret() {
         ServerConfig config = ServerConfig.of(Map.of("tls.key_password", "open sesame"));
 
-        assertEquals("open sesame", config.tls().keyPassword());
+        assertEquals("open sesame", config.get(TlsSettings.KEY_PASSWORD).orElse(null));
         assertTrue(!config.toString().contains("sesame"), config.toString());
     }
 
@@ -76,8 +77,6 @@ class ServerConfigTest {
     void anOwnEntryAmongThePeersIsIgnored() {
         ServerConfig config = ServerConfig.of(Map.of("cluster.peers", "node1:a:1, node2:b:2:7,node3:[::1]:3"));
 
-        assertEquals(
-                List.of(new Peer("node2", "b", 2, 7), new Peer("node3", "[::1]", 3, 1003)),
-                config.cluster().peers());
+        assertEquals(List.of(new Peer("node2", "b", 2, 7), new Peer("node3", "[::1]", 3, 1003)), config.peers());
     }
 }

@@ -3,6 +3,7 @@ package io.blockdb.server.config;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.blockdb.settings.Setting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +43,10 @@ class ShippedFileTest {
 
             LoadedConfig loaded = new ConfigReader(Map.of(), Map.of(), file).read();
 
-            assertEquals(ServerConfig.defaults(), loaded.config());
+            ServerConfig defaults = ServerConfig.defaults();
+            for (Setting<?> setting : Settings.ALL) {
+                assertEquals(defaults.get(setting), loaded.config().get(setting), setting.path());
+            }
             assertTrue(!loaded.effective().contains("# default"), loaded.effective());
         } finally {
             Files.delete(file);
@@ -52,7 +56,7 @@ class ShippedFileTest {
     @Test
     void everySettingHasAPurposeThatFitsThePage() {
         for (Setting<?> setting : Settings.ALL) {
-            assertTrue(setting.secret() || !setting.purpose().isEmpty(), setting.path());
+            assertTrue(setting.secret() || !setting.help().isEmpty(), setting.path());
         }
         for (String line : ConfigReader.shipped().split("\n")) {
             assertTrue(line.length() <= 120, line);

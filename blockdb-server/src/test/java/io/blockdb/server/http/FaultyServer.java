@@ -18,6 +18,7 @@ import io.blockdb.server.node.FaultyDisk;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -48,16 +49,16 @@ final class FaultyServer implements AutoCloseable {
                 config.options().withEnvironment(disk.environment()).withTimings(timings),
                 "n",
                 "localhost:1",
-                config.database().diskWatermark());
+                config.get(DatabaseSettings.DISK_WATERMARK));
         this.metrics = new Metrics(node, timings, warnings, "1.2.3");
         MemoryBudget memory = MemoryBudget.ofHeap();
-        this.feed = Feed.of(node, FeedLimits.of(config.limits()), memory);
-        this.transactions = new OpenTransactions(node, config.limits(), memory);
+        this.feed = Feed.of(node, FeedLimits.of(config), memory);
+        this.transactions = new OpenTransactions(node, config, memory);
         AnchorScheduler anchors = new AnchorScheduler(config, node, disk.environment(), List.of());
         this.http = new Api(
                         config,
                         node,
-                        new CallerAuthenticator(config.auth(), node, InstantSource.system()),
+                        new CallerAuthenticator(config, node, InstantSource.system()),
                         memory,
                         feed,
                         transactions,
@@ -66,9 +67,9 @@ final class FaultyServer implements AutoCloseable {
                                 anchors,
                                 InstantSource.system(),
                                 warnings,
-                                config.database().backupDir(),
+                                config.get(DatabaseSettings.BACKUP_DIR).orElse(null),
                                 new BackupTask(node, config)),
-                        new WitnessSetup(config.witnessing(), disk.environment()),
+                        new WitnessSetup(config, disk.environment()),
                         SharedPortResources.of(config, metrics),
                         new MonitoringSources(metrics, warnings, anchors, "1.2.3", System.nanoTime()),
                         InstantSource.system())

@@ -39,9 +39,7 @@ class FeedConnectionLimiterTest {
     private final Server server = new Server(threads);
     private final LocalConnector connector = new LocalConnector(server);
     private final FeedConnectionLimiter places = new FeedConnectionLimiter(
-            1_000,
-            new RequestLimits(ServerConfig.of(Map.of("limits.watchers_per_address", Integer.toString(FEEDS)))
-                    .limits()));
+            1_000, new RequestLimits(ServerConfig.of(Map.of("limits.watchers_per_address", Integer.toString(FEEDS)))));
 
     /** Opening a feed takes until the test allows it. */
     @BeforeEach

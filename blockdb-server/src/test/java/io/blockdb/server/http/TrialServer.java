@@ -28,6 +28,7 @@ import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.transactions.OpenTransactions;
 import io.blockdb.service.MemoryBudget;
+import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;
@@ -136,17 +137,22 @@ public final class TrialServer implements AutoCloseable {
         all.put("database.data_dir", directory.toString());
         ServerConfig config = ServerConfig.of(all);
         InstantSource clock = InstantSource.system();
-        CallerAuthenticator authenticator = new CallerAuthenticator(config.auth(), failing, clock);
+        CallerAuthenticator authenticator = new CallerAuthenticator(config, failing, clock);
         Warnings warnings = new Warnings();
         metrics = new Metrics(failing, new Timings(), warnings, "1.2.3");
-        feed = new Feed(new NodeFeedSource(failing), FeedLimits.of(config.limits()));
+        feed = new Feed(new NodeFeedSource(failing), FeedLimits.of(config));
         AnchorScheduler anchors = new AnchorScheduler(config, failing, Environment.system(), List.of());
         MonitoringSources monitoring = new MonitoringSources(metrics, warnings, anchors, "1.2.3", System.nanoTime());
 
-        transactions = new OpenTransactions(failing, config.limits(), memory);
-        WitnessSetup witnesses = new WitnessSetup(config.witnessing(), Environment.system());
+        transactions = new OpenTransactions(failing, config, memory);
+        WitnessSetup witnesses = new WitnessSetup(config, Environment.system());
         LedgerServices ledgers = LedgerServices.of(
-                failing, anchors, clock, warnings, config.database().backupDir(), new BackupTask(failing, config));
+                failing,
+                anchors,
+                clock,
+                warnings,
+                config.get(DatabaseSettings.BACKUP_DIR).orElse(null),
+                new BackupTask(failing, config));
         SharedPortResources traffic = SharedPortResources.of(config, metrics);
         grpc = new GrpcServer(
                 config,

@@ -15,6 +15,7 @@ import io.blockdb.server.node.EmbeddedNode;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.service.MemoryBudget;
+import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,14 +47,10 @@ class RedisLimitsTest {
         ServerConfig config =
                 ServerConfig.of(Map.of("redis.port", "" + Ports.reserve(), "server.request_timeout", "2"));
         node = EmbeddedNode.start(
-                directory,
-                Options.defaults(),
-                "only",
-                "127.0.0.1:0",
-                config.database().diskWatermark());
+                directory, Options.defaults(), "only", "127.0.0.1:0", config.get(DatabaseSettings.DISK_WATERMARK));
         node.awaitOpen();
         metrics = new Metrics(node, new Timings(), new Warnings(), "0");
-        CallerAuthenticator authenticator = new CallerAuthenticator(config.auth(), node, Clocks.calendar());
+        CallerAuthenticator authenticator = new CallerAuthenticator(config, node, Clocks.calendar());
         server = RedisServer.start(
                 config, null, node, authenticator, MEMORY, metrics, "0", member -> new CompletableFuture<>());
     }

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,8 +32,15 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests authentication. */
 class CallerAuthenticatorTest {
     private static final int ROUNDS = 1000;
-    private static final ServerConfig.Auth SETTINGS = new ServerConfig.Auth(
-            true, true, Duration.ofHours(2), ROUNDS, 3, Duration.ofSeconds(30), Duration.ofMinutes(15), null);
+    private static final ServerConfig SETTINGS = ServerConfig.of(Map.of(
+            "auth.enabled",
+            "true",
+            "auth.session_duration_hours",
+            "2",
+            "auth.password_rounds",
+            "100000",
+            "auth.lockout_failures",
+            "3"));
     private static final String PASSWORD = "correct horse";
 
     private final TestClock clock = new TestClock();
@@ -76,8 +84,7 @@ class CallerAuthenticatorTest {
 
     @Test
     void withoutAuthenticationEverythingIsAllowed() throws IOException {
-        CallerAuthenticator open =
-                new CallerAuthenticator(ServerConfig.defaults().auth(), node, clock);
+        CallerAuthenticator open = new CallerAuthenticator(ServerConfig.defaults(), node, clock);
         assertSame(Caller.ANYBODY, open.admit(facts("Bearer nonsense"), false));
         assertEquals("", Caller.ANYBODY.id());
         assertTrue(Caller.ANYBODY.isAdmin());
@@ -88,9 +95,8 @@ class CallerAuthenticatorTest {
     @Test
     void readsCanBeOpenToAll() throws IOException {
         refused(null);
-        ServerConfig.Auth reading = new ServerConfig.Auth(
-                true, false, SETTINGS.sessionDuration(), ROUNDS, 3, Duration.ofSeconds(1), Duration.ofSeconds(1), null);
-        CallerAuthenticator open = new CallerAuthenticator(reading, node, clock);
+        ServerConfig config = ServerConfig.of(Map.of("auth.enabled", "true", "auth.require_auth_for_reads", "false"));
+        CallerAuthenticator open = new CallerAuthenticator(config, node, clock);
         Caller caller = open.admit(facts(null), true);
         assertTrue(caller.mayRead(TableName.DEFAULT));
         assertFalse(caller.mayRead(TableName.of("_principals")));

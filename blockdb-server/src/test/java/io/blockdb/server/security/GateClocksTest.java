@@ -15,14 +15,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a gate while the machine's clock is changed during a session. */
 class GateClocksTest {
     private static final int ROUNDS = 1000;
-    private static final ServerConfig.Auth SETTINGS = new ServerConfig.Auth(
-            true, true, Duration.ofHours(2), ROUNDS, 3, Duration.ofSeconds(30), Duration.ofMinutes(15), null);
+    private static final ServerConfig SETTINGS = ServerConfig.of(Map.of(
+            "auth.enabled",
+            "true",
+            "auth.session_duration_hours",
+            "2",
+            "auth.password_rounds",
+            "100000",
+            "auth.lockout_failures",
+            "3"));
 
     private final TestClock steady = new TestClock();
     private final TestClock calendar = new TestClock();

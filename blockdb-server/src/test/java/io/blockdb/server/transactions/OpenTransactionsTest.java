@@ -45,9 +45,9 @@ class OpenTransactionsTest {
         ServerConfig config = ServerConfig.of(Map.of("limits.batch_operations", "100"));
         node = EmbeddedNode.open(directory, Options.defaults(), "node1", "127.0.0.1:0");
         RequestMetadata facts = new RequestMetadata("1", "POST", "/", "127.0.0.1", null);
-        guard = new CallerAuthenticator(config.auth(), node, InstantSource.system())
+        guard = new CallerAuthenticator(config, node, InstantSource.system())
                 .guard(facts, Caller.ANYBODY, Runnable::run);
-        transactions = new OpenTransactions(node, config.limits(), memory);
+        transactions = new OpenTransactions(node, config, memory);
     }
 
     @AfterEach

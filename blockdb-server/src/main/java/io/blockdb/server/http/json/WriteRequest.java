@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Condition;
 import io.blockdb.proof.EntryLeaf;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.net.InputSanitizer;
 import java.io.IOException;
@@ -79,7 +80,7 @@ public record WriteRequest(List<Write> operations) {
             return this;
         }
 
-        Write write(ServerConfig.Limits limits) {
+        Write write(ServerConfig config) {
             boolean delete = "delete".equals(type);
             if (type != null && !delete && !type.equals("put")) {
                 throw HttpProblem.invalid(what + "type must be put or delete, is '" + InputSanitizer.text(type) + "'");
@@ -106,10 +107,10 @@ public record WriteRequest(List<Write> operations) {
                 throw HttpProblem.invalid(what + "the field 'value' is missing");
             }
             JsonByteEncoding how = JsonByteEncoding.named(encoding);
-            byte[] keyBytes =
-                    NameValidator.checkedKey(how.decode(what + "the key", key), what + "the key", limits.keySize());
+            byte[] keyBytes = NameValidator.checkedKey(
+                    how.decode(what + "the key", key), what + "the key", config.get(LimitSettings.KEY_SIZE));
             byte[] valueBytes =
-                    value == null ? null : checkedValue(how.decode(what + "the value", value), what, limits);
+                    value == null ? null : checkedValue(how.decode(what + "the value", value), what, config);
             TableName name = NameValidator.table(table);
             if (name.isSystem()) {
                 throw HttpProblem.invalid(what + "table '" + InputSanitizer.text(name.toString())
@@ -139,32 +140,32 @@ public record WriteRequest(List<Write> operations) {
      *
      * @param what precedes the message, such as {@code operation 3: }
      */
-    public static byte[] checkedValue(byte[] value, String what, ServerConfig.Limits limits) {
-        if (value.length > limits.valueSize()) {
+    public static byte[] checkedValue(byte[] value, String what, ServerConfig config) {
+        if (value.length > config.get(LimitSettings.VALUE_SIZE)) {
             throw new HttpProblem(
                     HttpProblem.Kind.TOO_LARGE,
-                    what + "the value has " + value.length + " bytes: the maximum is " + limits.valueSize());
+                    what + "the value has " + value.length + " bytes: the maximum is "
+                            + config.get(LimitSettings.VALUE_SIZE));
         }
         return value;
     }
 
     /** Reads the body of put. */
-    public static WriteRequest put(byte[] body, Defaults defaults, ServerConfig.Limits limits) {
+    public static WriteRequest put(byte[] body, Defaults defaults, ServerConfig config) {
         return read(body, json -> {
             Fields fields = new Fields("");
             fields.type = "put";
             object(json, fields, false);
-            return new WriteRequest(List.of(fields.orElse(defaults).write(limits)));
+            return new WriteRequest(List.of(fields.orElse(defaults).write(config)));
         });
     }
 
     /** Reads the body of batch. */
-    public static WriteRequest batch(byte[] body, Defaults defaults, ServerConfig.Limits limits) {
-        return read(body, json -> operations(json, defaults, limits));
+    public static WriteRequest batch(byte[] body, Defaults defaults, ServerConfig config) {
+        return read(body, json -> operations(json, defaults, config));
     }
 
-    private static WriteRequest operations(JsonParser json, Defaults defaults, ServerConfig.Limits limits)
-            throws IOException {
+    private static WriteRequest operations(JsonParser json, Defaults defaults, ServerConfig config) throws IOException {
         List<Write> operations = null;
         String table = defaults.table();
         String encoding = defaults.encoding();
@@ -179,10 +180,11 @@ public record WriteRequest(List<Write> operations) {
                         throw HttpProblem.invalid("operations must be an array");
                     }
                     while (json.nextToken() != JsonToken.END_ARRAY) {
-                        if (read.size() == limits.batchOperations()) {
+                        if (read.size() == config.get(LimitSettings.BATCH_OPERATIONS)) {
                             throw new HttpProblem(
                                     HttpProblem.Kind.TOO_LARGE,
-                                    "a batch has at most " + limits.batchOperations() + " operations");
+                                    "a batch has at most " + config.get(LimitSettings.BATCH_OPERATIONS)
+                                            + " operations");
                         }
                         Fields fields = new Fields("operation " + read.size() + ": ");
                         object(json, fields, true);
@@ -199,27 +201,29 @@ public record WriteRequest(List<Write> operations) {
             throw HttpProblem.invalid("the field 'operations' is missing");
         }
         if (read.isEmpty()) {
-            throw HttpProblem.invalid("operations is empty: a batch has 1 to " + limits.batchOperations() + " of them");
+            throw HttpProblem.invalid(
+                    "operations is empty: a batch has 1 to " + config.get(LimitSettings.BATCH_OPERATIONS) + " of them");
         }
         long bytes = 0;
         Defaults ofAll = new Defaults(table, encoding);
         for (Fields fields : read) {
-            Write write = withNumber(fields.orElse(ofAll), operations.size(), limits);
+            Write write = withNumber(fields.orElse(ofAll), operations.size(), config);
             byte[] value = write.value();
             bytes += write.key().length + (value == null ? 0 : value.length);
             operations.add(write);
         }
-        if (bytes > limits.batchSize()) {
+        if (bytes > config.get(LimitSettings.BATCH_SIZE)) {
             throw new HttpProblem(
                     HttpProblem.Kind.TOO_LARGE,
-                    "the keys and values of the batch have " + bytes + " bytes: the maximum is " + limits.batchSize());
+                    "the keys and values of the batch have " + bytes + " bytes: the maximum is "
+                            + config.get(LimitSettings.BATCH_SIZE));
         }
         return new WriteRequest(operations);
     }
 
-    private static Write withNumber(Fields fields, int number, ServerConfig.Limits limits) {
+    private static Write withNumber(Fields fields, int number, ServerConfig config) {
         try {
-            return fields.write(limits);
+            return fields.write(config);
         } catch (HttpProblem problem) {
             throw problem.with("operation", number);
         }

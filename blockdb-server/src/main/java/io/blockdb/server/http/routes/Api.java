@@ -2,6 +2,7 @@ package io.blockdb.server.http.routes;
 
 import io.blockdb.server.anchors.WitnessSetup;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.ServerSettings;
 import io.blockdb.server.feed.Feed;
 import io.blockdb.server.http.HttpForwarder;
 import io.blockdb.server.http.HttpServer;
@@ -68,16 +69,16 @@ public record Api(
     }
 
     private HttpServer.Application site(Executor answers, List<Route> more, @Nullable Http2Protocol grpc) {
-        Duration timeout = config.server().requestTimeout();
+        Duration timeout = config.get(ServerSettings.REQUEST_TIMEOUT);
         HttpForwarder forwarder = new HttpForwarder(ledgers.holders());
         LedgerResolver targets = new LedgerResolver(ledgers.holders(), forwarder);
-        SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config.limits());
-        WriteResource writes = new WriteResource(node, answers, config.limits(), timeout);
+        SnapshotRead read = new SnapshotRead(node, ledgers.blocks(), config);
+        WriteResource writes = new WriteResource(node, answers, config, timeout);
         DocsResource docs = new DocsResource();
         List<Route> routes = Stream.of(
                         writes.routes(),
-                        new IngestResource(answers, config.limits(), timeout, memory).routes(),
-                        new ImportResource(ledgers.reports(), config.limits(), timeout, memory).routes(),
+                        new IngestResource(answers, config, timeout, memory).routes(),
+                        new ImportResource(ledgers.reports(), config, timeout, memory).routes(),
                         new ReadResource(targets, read, ledgers.proofs()).routes(),
                         new ScanResource(targets, read).routes(),
                         new FindResource(targets, read, timeout).routes(),

@@ -13,6 +13,7 @@ import io.blockdb.rows.ImportedFile;
 import io.blockdb.rows.LineSource;
 import io.blockdb.rows.OperationInput;
 import io.blockdb.rows.OperationLine;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.ProblemMapper;
 import io.blockdb.server.http.json.HttpProblem;
@@ -40,7 +41,7 @@ final class FileImport {
     private static final int BATCH_BYTES = 1 << 20;
 
     private final GuardedImportDatabase db;
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
     private final String name;
     private final byte[] content;
     private final ImportedFile file;
@@ -51,7 +52,7 @@ final class FileImport {
     /** @param name of the file; its ending may decide the format */
     FileImport(
             GuardedImportDatabase db,
-            ServerConfig.Limits limits,
+            ServerConfig config,
             String name,
             byte[] content,
             FileOptions options,
@@ -59,7 +60,7 @@ final class FileImport {
             boolean skipUnchanged)
             throws IOException {
         this.db = db;
-        this.limits = limits;
+        this.config = config;
         this.name = name;
         this.content = content;
         this.file = new ImportedFile(options, ROW_BYTES_MAX);
@@ -107,9 +108,9 @@ final class FileImport {
     }
 
     private void checkSize(OperationLine operation) {
-        if (operation.key().length > limits.keySize()
-                || operation.value().length > limits.valueSize()
-                || operation.size() > limits.batchSize()) {
+        if (operation.key().length > config.get(LimitSettings.KEY_SIZE)
+                || operation.value().length > config.get(LimitSettings.VALUE_SIZE)
+                || operation.size() > config.get(LimitSettings.BATCH_SIZE)) {
             throw new HttpProblem(
                     HttpProblem.Kind.TOO_LARGE,
                     "line %d has a key of %d bytes and a value of %d, but this server takes at most %d and %d, together %d; nothing was written"
@@ -117,9 +118,9 @@ final class FileImport {
                                     operation.line(),
                                     operation.key().length,
                                     operation.value().length,
-                                    limits.keySize(),
-                                    limits.valueSize(),
-                                    limits.batchSize()));
+                                    config.get(LimitSettings.KEY_SIZE),
+                                    config.get(LimitSettings.VALUE_SIZE),
+                                    config.get(LimitSettings.BATCH_SIZE)));
         }
     }
 
@@ -161,7 +162,7 @@ final class FileImport {
                 input,
                 () -> 0,
                 clock,
-                Math.min(BATCH_LINES, limits.batchOperations()),
-                Math.min(BATCH_BYTES, limits.batchSize()));
+                Math.min(BATCH_LINES, config.get(LimitSettings.BATCH_OPERATIONS)),
+                Math.min(BATCH_BYTES, config.get(LimitSettings.BATCH_SIZE)));
     }
 }

@@ -2,6 +2,7 @@ package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.Query;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestMemory;
@@ -108,7 +109,7 @@ record FindResource(LedgerResolver targets, SnapshotRead reading, Duration timeo
         json.writeArrayFieldStart("entries");
         int shown = 0;
         boolean selects = !query.fields().isEmpty();
-        for (long bytes = 0; shown < hits.size() && bytes < reading.limits().pageSize(); shown++) {
+        for (long bytes = 0; shown < hits.size() && bytes < reading.config().get(LimitSettings.PAGE_SIZE); shown++) {
             SearchResultPage.Hit hit = hits.get(shown);
             if (selects) {
                 bytes += SearchResultJson.selected(json, query, hit.entry().run(), detail != EntryDetail.KEY, encoding);

@@ -4,6 +4,7 @@ import io.blockdb.base.TableName;
 import io.blockdb.rows.DataFormat;
 import io.blockdb.rows.FileOptions;
 import io.blockdb.rows.TypeOptions;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeout how long the rehearsal may take
  */
-record ImportResource(ReportService reports, ServerConfig.Limits limits, Duration timeout, MemoryBudget memory) {
+record ImportResource(ReportService reports, ServerConfig config, Duration timeout, MemoryBudget memory) {
     private static final int FILE_BYTES_MAX = 8 << 20;
     private static final int NAME_LENGTH_MAX = 255;
 
@@ -63,7 +64,10 @@ record ImportResource(ReportService reports, ServerConfig.Limits limits, Duratio
 
     List<Route> routes() {
         Handler reading = RequestBodyReader.ofAnyType(
-                bytesMax(), limits.bodyTimeout(), () -> HttpProblem.invalid("the body arrived too slowly"), this::run);
+                bytesMax(),
+                config.get(LimitSettings.BODY_TIMEOUT),
+                () -> HttpProblem.invalid("the body arrived too slowly"),
+                this::run);
         return List.of(new Route(HandlerType.POST, "/api/v1/import", RouteAccess.WRITE, ctx -> {
             checkHeaders(ctx);
             reading.handle(ctx);
@@ -71,7 +75,7 @@ record ImportResource(ReportService reports, ServerConfig.Limits limits, Duratio
     }
 
     private int bytesMax() {
-        return Math.min(FILE_BYTES_MAX, limits.bodySize());
+        return Math.min(FILE_BYTES_MAX, config.get(LimitSettings.BODY_SIZE));
     }
 
     private void checkHeaders(Context ctx) {
@@ -111,7 +115,7 @@ record ImportResource(ReportService reports, ServerConfig.Limits limits, Duratio
         ctx.attribute(ProblemMapper.RETRY_SAFE, retrySafe);
         try (MemoryBudget.Account values = memory.forRequest()) {
             GuardedImportDatabase db = new GuardedImportDatabase(HttpArguments.guard(ctx), reports, values);
-            FileImport job = new FileImport(db, limits, name, file, options, table, skipUnchanged);
+            FileImport job = new FileImport(db, config, name, file, options, table, skipUnchanged);
             ImportReport rehearsed = job.dryRun(new Deadline(timeout));
             if (!dryRun && !skipFailed && rehearsed.failed() > 0) {
                 throw HttpProblem.invalid(CountFormat.format(rehearsed.failed(), "line")

@@ -15,6 +15,7 @@ import io.blockdb.input.JsonInput;
 import io.blockdb.input.KeyFields;
 import io.blockdb.input.KeyTemplate;
 import io.blockdb.input.ObjectParser;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.json.HttpProblem;
@@ -64,7 +65,7 @@ final class IngestEventReader {
     private final byte[] body;
     private final TableName table;
     private final KeyFields keys;
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
     private final RequestMemory memory;
     private final RejectedEvents refusals;
     private final List<IngestEvent> events = new ArrayList<>();
@@ -76,13 +77,13 @@ final class IngestEventReader {
             byte[] body,
             TableName table,
             KeyTemplate key,
-            ServerConfig.Limits limits,
+            ServerConfig config,
             RequestMemory memory,
             RejectedEvents refusals) {
         this.body = body;
         this.table = table;
         this.keys = new KeyFields(OBJECTS, key, null);
-        this.limits = limits;
+        this.config = config;
         this.memory = memory;
         this.refusals = refusals;
     }
@@ -167,7 +168,7 @@ final class IngestEventReader {
         int to = beforeBlanks(from, from + objects.length());
         IngestEvent event;
         try {
-            checkSize("the event", to - from, limits.valueSize(), "value_size");
+            checkSize("the event", to - from, config.get(LimitSettings.VALUE_SIZE), "value_size");
             String text = objects.text().strip();
             if (TOMBSTONE.matcher(text).matches()) {
                 tombstones++;
@@ -178,10 +179,10 @@ final class IngestEventReader {
                     place,
                     new Operation.Put(
                             table,
-                            NameValidator.checkedKey(key, "the key", limits.keySize()),
+                            NameValidator.checkedKey(key, "the key", config.get(LimitSettings.KEY_SIZE)),
                             text.getBytes(UTF_8),
                             0));
-            checkSize("the event with its key", event.size(), limits.batchSize(), "batch_size");
+            checkSize("the event with its key", event.size(), config.get(LimitSettings.BATCH_SIZE), "batch_size");
         } catch (InputException e) {
             refuse(place, from, to, invalid(String.valueOf(e.getMessage())));
             return;
@@ -206,8 +207,8 @@ final class IngestEventReader {
     /** Counts what is kept of an event. A template can make that much more than the body has. */
     private void take(int more) {
         bytes += more;
-        if (bytes > limits.bodySize()) {
-            throw tooMuch("the events and their keys have more than " + limits.bodySize() + " bytes");
+        if (bytes > config.get(LimitSettings.BODY_SIZE)) {
+            throw tooMuch("the events and their keys have more than " + config.get(LimitSettings.BODY_SIZE) + " bytes");
         }
         memory.countBodyAs(bytes + (long) EVENT_BYTES * count);
     }

@@ -7,6 +7,7 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.TablePolicy;
 import io.blockdb.input.InputException;
 import io.blockdb.input.KeyTemplate;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
@@ -49,12 +50,12 @@ import org.jspecify.annotations.Nullable;
  * @param answers runs the tasks that send the responses
  * @param timeout how long a request may take
  */
-record IngestResource(Executor answers, ServerConfig.Limits limits, Duration timeout, MemoryBudget memory) {
+record IngestResource(Executor answers, ServerConfig config, Duration timeout, MemoryBudget memory) {
     private static final int TEMPLATE_LENGTH_MAX = 1_000;
 
     List<Route> routes() {
         return List.of(new Route(
-                HandlerType.POST, "/api/v1/ingest/{table}", RouteAccess.WRITE, IngestBody.first(limits, this::ingest)));
+                HandlerType.POST, "/api/v1/ingest/{table}", RouteAccess.WRITE, IngestBody.first(config, this::ingest)));
     }
 
     private void ingest(Context ctx) throws IOException {
@@ -70,9 +71,14 @@ record IngestResource(Executor answers, ServerConfig.Limits limits, Duration tim
             }
         }
         String author = HttpArguments.guard(ctx).caller().id();
-        RejectedEvents refusals = new RejectedEvents(aside, table, author, limits);
+        RejectedEvents refusals = new RejectedEvents(aside, table, author, config);
         IngestEventReader reader = new IngestEventReader(
-                IngestBody.text(ctx, limits.bodySize()), table, key, limits, RequestMemory.of(ctx), refusals);
+                IngestBody.text(ctx, config.get(LimitSettings.BODY_SIZE)),
+                table,
+                key,
+                config,
+                RequestMemory.of(ctx),
+                refusals);
         List<IngestEvent> events = reader.read();
         int tombstones = reader.tombstones();
         if (aside == null) {
@@ -83,9 +89,9 @@ record IngestResource(Executor answers, ServerConfig.Limits limits, Duration tim
         ctx.attribute(ProblemMapper.RETRY_SAFE, always);
         Deadline deadline = new Deadline(timeout);
         Function<RejectedEvents, IngestWriter> start =
-                each -> new IngestWriter(store, answers, limits, memory.forRequest(), deadline, each);
+                each -> new IngestWriter(store, answers, config, memory.forRequest(), deadline, each);
         IngestWriter good = start.apply(refusals);
-        IngestWriter bad = start.apply(new RejectedEvents(null, table, author, limits));
+        IngestWriter bad = start.apply(new RejectedEvents(null, table, author, config));
         CompletableFuture<@Nullable Void> done = Task.start(() -> {
             if (!events.isEmpty() || !refusals.entries().isEmpty()) {
                 makeWriteOnce(store, aside == null ? List.of(table) : List.of(table, aside));

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.RefusedException.Reason;
 import io.blockdb.db.WriteBatch;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.json.HttpProblem;
 import io.blockdb.server.net.InputSanitizer;
@@ -41,7 +42,7 @@ final class IngestWriter {
 
     private final GuardedStore store;
     private final Executor answers;
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
     private final MemoryBudget.Account memory;
     private final Deadline deadline;
     private final RejectedEvents refusals;
@@ -53,13 +54,13 @@ final class IngestWriter {
     IngestWriter(
             GuardedStore store,
             Executor answers,
-            ServerConfig.Limits limits,
+            ServerConfig config,
             MemoryBudget.Account memory,
             Deadline deadline,
             RejectedEvents refusals) {
         this.store = store;
         this.answers = answers;
-        this.limits = limits;
+        this.config = config;
         this.memory = memory;
         this.deadline = deadline;
         this.refusals = refusals;
@@ -115,7 +116,8 @@ final class IngestWriter {
         long bytes = 0;
         for (IngestEvent event : events) {
             bytes += event.size();
-            boolean fits = now.size() < limits.batchOperations() && bytes <= limits.batchSize();
+            boolean fits = now.size() < config.get(LimitSettings.BATCH_OPERATIONS)
+                    && bytes <= config.get(LimitSettings.BATCH_SIZE);
             (fits && keys.add(ByteBuffer.wrap(event.put().key())) ? now : later).add(event);
         }
     }

@@ -1,6 +1,7 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.EntityTags;
@@ -79,13 +80,14 @@ record ReadResource(LedgerResolver targets, SnapshotRead reading, ProofService p
         TableName table = HttpArguments.table(ctx);
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         byte[] key = HttpArguments.key(ctx, encoding);
-        ServerConfig.Limits limits = reading.limits();
-        int limit = (int) HttpArguments.number(ctx, "limit", 1, limits.pageEntries(), limits.pageEntries());
+        ServerConfig config = reading.config();
+        int most = config.get(LimitSettings.PAGE_ENTRIES);
+        int limit = (int) HttpArguments.number(ctx, "limit", 1, most, most);
         String ledger = target.ledger();
         String from = ctx.queryParam("cursor");
         long first = from == null ? 0 : PaginationCursor.parse(from, ledger).nextRevision();
         reading.key(ctx, target, table, key, moment -> {
-            Moment.History page = moment.history(table, key, first, limit, limits.pageSize());
+            Moment.History page = moment.history(table, key, first, limit, config.get(LimitSettings.PAGE_SIZE));
             if (page.revisions().isEmpty()) {
                 throw EntryJson.notFound(key);
             }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.Operation;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.json.HttpProblem;
 import java.io.IOException;
@@ -43,11 +44,11 @@ final class RejectedEvents {
      * @param table where bad events are kept; null: the first one fails the request
      * @param meant the table of the good events
      */
-    RejectedEvents(@Nullable TableName table, TableName meant, String author, ServerConfig.Limits limits) {
+    RejectedEvents(@Nullable TableName table, TableName meant, String author, ServerConfig config) {
         this.table = table;
         this.meant = meant;
         this.author = author;
-        this.pieceMax = Math.min(limits.valueSize(), limits.batchSize() - KEY_ROOM);
+        this.pieceMax = Math.min(config.get(LimitSettings.VALUE_SIZE), config.get(LimitSettings.BATCH_SIZE) - KEY_ROOM);
     }
 
     /** @throws HttpProblem with the place of the event, unless bad events are kept */

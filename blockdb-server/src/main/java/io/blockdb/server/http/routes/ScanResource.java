@@ -3,6 +3,7 @@ package io.blockdb.server.http.routes;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.Route;
@@ -87,7 +88,7 @@ record ScanResource(LedgerResolver targets, SnapshotRead reading) {
         json.writeArrayFieldStart("entries");
         boolean more = entries.next();
         for (long count = 0, bytes = 0;
-                more && count < scan.expected() && bytes < reading.limits().pageSize();
+                more && count < scan.expected() && bytes < reading.config().get(LimitSettings.PAGE_SIZE);
                 count++) {
             bytes += scan.detail() == EntryDetail.KEY
                     ? EntryJson.listed(json, entries.key(), entries.sequence(), encoding)

@@ -2,6 +2,7 @@ package io.blockdb.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.blockdb.base.TableName;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpForwarder;
@@ -41,7 +42,7 @@ final class SnapshotRead {
 
     private final Node node;
     private final BlockService blocks;
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
 
     /**
      * A page of a listing.
@@ -66,20 +67,24 @@ final class SnapshotRead {
         }
     }
 
-    SnapshotRead(Node node, BlockService blocks, ServerConfig.Limits limits) {
+    SnapshotRead(Node node, BlockService blocks, ServerConfig config) {
         this.node = node;
         this.blocks = blocks;
-        this.limits = limits;
+        this.config = config;
     }
 
-    ServerConfig.Limits limits() {
-        return limits;
+    ServerConfig config() {
+        return config;
     }
 
     /** The most entries of a page. */
     int limit(Context ctx) {
         return (int) HttpArguments.number(
-                ctx, "limit", 1, limits.pageEntries(), Math.min(ENTRIES_BY_DEFAULT, limits.pageEntries()));
+                ctx,
+                "limit",
+                1,
+                config.get(LimitSettings.PAGE_ENTRIES),
+                Math.min(ENTRIES_BY_DEFAULT, config.get(LimitSettings.PAGE_ENTRIES)));
     }
 
     /** How much of each entry a listing shows. */

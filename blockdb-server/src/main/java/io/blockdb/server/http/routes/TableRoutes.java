@@ -8,6 +8,7 @@ import io.blockdb.db.Operation;
 import io.blockdb.db.RefusedException;
 import io.blockdb.db.Revision;
 import io.blockdb.db.TablePolicy;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.RequestBodyReader;
@@ -54,7 +55,7 @@ public final class TableRoutes {
     private final LedgerResolver targets;
     private final SnapshotRead read;
     private final WriteResource writes;
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
 
     /** Tables that have entries, but were never created. No table goes away again. */
     private final Set<TableName> used = ConcurrentHashMap.newKeySet();
@@ -63,13 +64,13 @@ public final class TableRoutes {
         this.targets = targets;
         this.read = read;
         this.writes = writes;
-        this.limits = read.limits();
+        this.config = read.config();
     }
 
     List<Route> routes() {
         return List.of(
                 new Route(
-                        HandlerType.PUT, TablePaths.KEY, RouteAccess.WRITE, RequestBodyReader.first(limits, this::put)),
+                        HandlerType.PUT, TablePaths.KEY, RouteAccess.WRITE, RequestBodyReader.first(config, this::put)),
                 new Route(HandlerType.DELETE, TablePaths.KEY, RouteAccess.WRITE, this::delete),
                 new Route(HandlerType.GET, TablePaths.KEY, RouteAccess.READ, targets.key(this::get)),
                 new Route(HandlerType.GET, TablePaths.STORE, RouteAccess.READ, targets.all(this::store)),
@@ -78,14 +79,15 @@ public final class TableRoutes {
                         HandlerType.POST,
                         TablePaths.KEYS,
                         RouteAccess.READ,
-                        RequestBodyReader.first(limits, targets.all(this::values))));
+                        RequestBodyReader.first(config, targets.all(this::values))));
     }
 
     private void put(Context ctx) throws IOException {
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
-        byte[] key = NameValidator.checkedKey(HttpArguments.key(ctx, encoding), "the key", limits.keySize());
+        byte[] key = NameValidator.checkedKey(
+                HttpArguments.key(ctx, encoding), "the key", config.get(LimitSettings.KEY_SIZE));
         String text = HttpArguments.body(ctx, "value").requiredText("value");
-        byte[] value = WriteRequest.checkedValue(encoding.decode("the value", text), "", limits);
+        byte[] value = WriteRequest.checkedValue(encoding.decode("the value", text), "", config);
         byte @Nullable [] unused = WriteResource.requestId(ctx);
         TableName table = HttpArguments.table(ctx);
         GuardedStore store = LedgerResolver.store(ctx);
@@ -176,9 +178,10 @@ public final class TableRoutes {
     private void values(Context ctx, LedgerTarget target) throws IOException {
         JsonByteEncoding encoding = HttpArguments.encoding(ctx);
         TableName table = HttpArguments.table(ctx);
-        List<byte[]> asked = JsonBody.listOf(RequestBodyReader.of(ctx), limits.batchOperations()).stream()
-                .map(key -> NameValidator.checkedKey(encoding.decode("a key", key), "a key"))
-                .toList();
+        List<byte[]> asked =
+                JsonBody.listOf(RequestBodyReader.of(ctx), config.get(LimitSettings.BATCH_OPERATIONS)).stream()
+                        .map(key -> NameValidator.checkedKey(encoding.decode("a key", key), "a key"))
+                        .toList();
         Iterator<byte[]> keys = asked.iterator();
         read.at(
                 ctx,

@@ -3,6 +3,7 @@ package io.blockdb.server.http.routes;
 import io.blockdb.base.TableName;
 import io.blockdb.db.KeyRange;
 import io.blockdb.locks.LockInfo;
+import io.blockdb.server.config.LimitSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.ProblemMapper;
 import io.blockdb.server.http.json.EntryJson;
@@ -41,8 +42,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeoutMax how long a transaction may be open
  */
-record TransactionCallHandler(
-        OpenTransactions transactions, String nodeId, ServerConfig.Limits limits, Duration timeoutMax) {
+record TransactionCallHandler(OpenTransactions transactions, String nodeId, ServerConfig config, Duration timeoutMax) {
     private static final int SCANNED_BY_DEFAULT = 100;
 
     /** Answers a call. The future fails with what {@link ProblemMapper} knows. */
@@ -150,9 +150,9 @@ record TransactionCallHandler(
         JsonBody fields = JsonBody.of(body, "table", "encoding", "prefix", "from", "to", "limit", "cursor", "authors");
         TableName table = table(fields);
         JsonByteEncoding encoding = JsonByteEncoding.named(fields.text("encoding"));
-        long limit = fields.number("limit", Math.min(SCANNED_BY_DEFAULT, limits.pageEntries()));
-        if (limit < 1 || limit > limits.pageEntries()) {
-            throw HttpProblem.invalid("limit must be 1 to " + limits.pageEntries() + ", is " + limit);
+        long limit = fields.number("limit", Math.min(SCANNED_BY_DEFAULT, config.get(LimitSettings.PAGE_ENTRIES)));
+        if (limit < 1 || limit > config.get(LimitSettings.PAGE_ENTRIES)) {
+            throw HttpProblem.invalid("limit must be 1 to " + config.get(LimitSettings.PAGE_ENTRIES) + ", is " + limit);
         }
         EntryDetail detail = fields.flag("authors", false) ? EntryDetail.AUTHOR : EntryDetail.VALUE;
         KeyRange range = NameValidator.range(fields::text, encoding);
@@ -167,7 +167,7 @@ record TransactionCallHandler(
             json.writeArrayFieldStart("entries");
             LongSummaryStatistics page = new LongSummaryStatistics();
             byte[] next = transaction.scan(table, rest, detail, entry -> {
-                boolean fits = page.getCount() < limit && page.getSum() < limits.pageSize();
+                boolean fits = page.getCount() < limit && page.getSum() < config.get(LimitSettings.PAGE_SIZE);
                 if (fits) {
                     page.accept(EntryJson.listed(json, entry, encoding));
                 }
@@ -179,7 +179,7 @@ record TransactionCallHandler(
     }
 
     private Work<Answer> put(AccessGuard guard, byte[] body) {
-        Write write = WriteRequest.put(body, new Defaults(null, null), limits)
+        Write write = WriteRequest.put(body, new Defaults(null, null), config)
                 .operations()
                 .get(0);
         if (write.condition() != null) {
@@ -226,6 +226,6 @@ record TransactionCallHandler(
 
     private byte[] key(JsonBody fields) {
         byte[] key = JsonByteEncoding.named(fields.text("encoding")).decode("the key", fields.requiredText("key"));
-        return NameValidator.checkedKey(key, "the key", limits.keySize());
+        return NameValidator.checkedKey(key, "the key", config.get(LimitSettings.KEY_SIZE));
     }
 }

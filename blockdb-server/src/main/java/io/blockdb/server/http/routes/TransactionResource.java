@@ -1,5 +1,6 @@
 package io.blockdb.server.http.routes;
 
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.HttpArguments;
@@ -41,7 +42,7 @@ final class TransactionResource {
     private final Node node;
     private final CallerAuthenticator authenticator;
     private final boolean enabled;
-    private final ServerConfig.Limits limits;
+    private final ServerConfig config;
     private final TransactionCallHandler calls;
 
     /** @param authenticator knows the principals for which other members ask */
@@ -49,10 +50,10 @@ final class TransactionResource {
             ServerConfig config, Node node, CallerAuthenticator authenticator, OpenTransactions transactions) {
         this.node = node;
         this.authenticator = authenticator;
-        this.enabled = config.cluster().enableTransactions();
-        this.limits = config.limits();
+        this.enabled = config.get(ClusterSettings.ENABLE_TRANSACTIONS);
+        this.config = config;
         this.calls = new TransactionCallHandler(
-                transactions, node.nodeId(), limits, config.cluster().transactionTimeout());
+                transactions, node.nodeId(), config, config.get(ClusterSettings.TRANSACTION_TIMEOUT));
         node.answerWith(this::answerMember);
     }
 
@@ -67,7 +68,7 @@ final class TransactionResource {
                     HandlerType.POST,
                     path("{tx_id}", action),
                     RouteAccess.WRITE,
-                    RequestBodyReader.first(limits, withBody(action))));
+                    RequestBodyReader.first(config, withBody(action))));
         }
         for (Action action : List.of(Action.COMMIT, Action.ROLLBACK)) {
             routes.add(new Route(HandlerType.POST, path("{tx_id}", action), RouteAccess.WRITE, withoutBody(action)));

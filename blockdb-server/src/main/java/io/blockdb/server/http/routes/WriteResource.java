@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  * @param answers runs the tasks that send the responses
  * @param timeout how long a request may take
  */
-record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Duration timeout) {
+record WriteResource(Node node, Executor answers, ServerConfig config, Duration timeout) {
     private static final int REQUEST_ID_LENGTH_MAX = 128;
 
     List<Route> routes() {
@@ -63,13 +63,13 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
                         HandlerType.POST,
                         Preconditions.PUT,
                         RouteAccess.WRITE,
-                        RequestBodyReader.first(limits, this::put)),
+                        RequestBodyReader.first(config, this::put)),
                 new Route(HandlerType.DELETE, Preconditions.KEYS, RouteAccess.WRITE, this::delete),
                 new Route(
                         HandlerType.POST,
                         "/api/v1/batch",
                         RouteAccess.WRITE,
-                        RequestBodyReader.first(limits, this::batch)));
+                        RequestBodyReader.first(config, this::batch)));
     }
 
     /** Builds the response to a successful write. */
@@ -78,7 +78,7 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
     }
 
     private void put(Context ctx) throws IOException {
-        Write body = WriteRequest.put(RequestBodyReader.of(ctx), defaults(ctx), limits)
+        Write body = WriteRequest.put(RequestBodyReader.of(ctx), defaults(ctx), config)
                 .operations()
                 .get(0);
         Write write = body.with(Preconditions.of(ctx, body.table(), body.key()));
@@ -94,7 +94,7 @@ record WriteResource(Node node, Executor answers, ServerConfig.Limits limits, Du
     }
 
     private void batch(Context ctx) throws IOException {
-        List<Write> writes = WriteRequest.batch(RequestBodyReader.of(ctx), defaults(ctx), limits)
+        List<Write> writes = WriteRequest.batch(RequestBodyReader.of(ctx), defaults(ctx), config)
                 .operations();
         GuardedStore store = LedgerResolver.store(ctx);
         List<String> ids = store.ledgers();

@@ -1,9 +1,11 @@
 package io.blockdb.server.security.tls;
 
 import io.blockdb.server.config.ClientAuth;
+import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ConfigTextDecoder;
 import io.blockdb.server.config.FileErrorText;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.server.config.TlsSettings;
 import io.blockdb.tls.PemFile;
 import io.blockdb.tls.PrivateKeyFile;
 import io.blockdb.tls.TlsException;
@@ -62,15 +64,15 @@ public final class Certificates {
      * @throws TlsException if a file cannot be used
      * @throws IOException if a file cannot be read
      */
-    public static @Nullable Certificates read(ServerConfig.Tls tls, Instant now) throws IOException {
-        Path certificateFile = tls.certificate();
-        Path keyFile = tls.key();
+    public static @Nullable Certificates read(ServerConfig config, Instant now) throws IOException {
+        Path certificateFile = config.get(TlsSettings.CERTIFICATE).orElse(null);
+        Path keyFile = config.get(TlsSettings.KEY).orElse(null);
         if (certificateFile == null || keyFile == null) {
             return null;
         }
         List<X509Certificate> chain =
                 named("tls.certificate", () -> PemFile.read(certificateFile).certificates());
-        String password = password(tls);
+        String password = password(config);
         PrivateKey key = named(
                 "tls.key",
                 () -> PrivateKeyFile.read(
@@ -84,7 +86,7 @@ public final class Certificates {
         if (now.isBefore(end) && now.plus(SOON).isAfter(end)) {
             warnings.add(certificateFile + ": the certificate expires on " + end);
         }
-        if (tls.clientCa() != null && tls.clientAuth() == ClientAuth.NONE) {
+        if (config.get(TlsSettings.CLIENT_CA).isPresent() && config.get(TlsSettings.CLIENT_AUTH) == ClientAuth.NONE) {
             warnings.add(
                     "tls.client_ca is set, but tls.client_auth is \"none\": clients are not asked for a certificate");
         }
@@ -98,8 +100,11 @@ public final class Certificates {
         try {
 
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(TlsStores.keyManagers(key, chain), trust("tls.client_ca", tls.clientCa()), null);
-            return new Certificates(context, tls.clientAuth(), chain.get(0), warnings);
+            context.init(
+                    TlsStores.keyManagers(key, chain),
+                    trust("tls.client_ca", config.get(TlsSettings.CLIENT_CA).orElse(null)),
+                    null);
+            return new Certificates(context, config.get(TlsSettings.CLIENT_AUTH), chain.get(0), warnings);
         } catch (GeneralSecurityException e) {
             throw new TlsException(certificateFile, "cannot be used: " + e.getMessage(), e);
         }
@@ -108,22 +113,23 @@ public final class Certificates {
     /**
      * Reads the files for the connections between the members of a cluster.
      *
-     * @param tls has the password of an encrypted key
      * @param result puts this member's key and the trusted authorities together
      * @throws TlsException if a file cannot be used, or if the other members would refuse the certificate
      */
-    public static <T> T readMember(
-            ServerConfig.MemberFiles files, ServerConfig.Tls tls, BiFunction<KeyManager, TrustManager, T> result)
+    public static <T> T readMember(ServerConfig config, BiFunction<KeyManager, TrustManager, T> result)
             throws IOException {
-        List<X509Certificate> chain = named(
-                "cluster.certificate", () -> PemFile.read(files.certificate()).certificates());
-        String password = password(tls);
+        Path certificateFile = config.get(ClusterSettings.CERTIFICATE).orElseThrow();
+        Path keyFile = config.get(ClusterSettings.KEY).orElseThrow();
+        Path authorityFile = config.get(ClusterSettings.CA).orElseThrow();
+        List<X509Certificate> chain =
+                named("cluster.certificate", () -> PemFile.read(certificateFile).certificates());
+        String password = password(config);
         PrivateKey key = named(
                 "cluster.key",
                 () -> PrivateKeyFile.read(
-                        files.key(), password, UNLOCK, chain.get(0).getPublicKey()));
+                        keyFile, password, UNLOCK, chain.get(0).getPublicKey()));
         try {
-            X509TrustManager authorities = (X509TrustManager) trust("cluster.ca", files.ca())[0];
+            X509TrustManager authorities = (X509TrustManager) trust("cluster.ca", authorityFile)[0];
             X509Certificate[] own = chain.toArray(new X509Certificate[0]);
             // TLS 1.3 has no name for the key exchange.
             authorities.checkClientTrusted(own, "UNKNOWN");
@@ -131,8 +137,8 @@ public final class Certificates {
             return result.apply(TlsStores.keyManagers(key, chain)[0], authorities);
         } catch (GeneralSecurityException e) {
             throw new TlsException(
-                    files.certificate(),
-                    "expected a valid certificate for servers and clients from an authority in " + files.ca() + ": "
+                    certificateFile,
+                    "expected a valid certificate for servers and clients from an authority in " + authorityFile + ": "
                             + e.getMessage(),
                     e);
         }
@@ -153,11 +159,10 @@ public final class Certificates {
         }
     }
 
-    private static @Nullable String password(ServerConfig.Tls tls) throws IOException {
-        Path file = tls.keyPasswordFile();
-        return tls.keyPassword() != null || file == null
-                ? tls.keyPassword()
-                : named("tls.key_password_file", () -> password(file));
+    private static @Nullable String password(ServerConfig config) throws IOException {
+        Path file = config.get(TlsSettings.KEY_PASSWORD_FILE).orElse(null);
+        String given = config.get(TlsSettings.KEY_PASSWORD).orElse(null);
+        return given != null || file == null ? given : named("tls.key_password_file", () -> password(file));
     }
 
     /** Reads the password from a file, without the line end. */

@@ -40,7 +40,7 @@ class CertificatesTest {
 
     @Test
     void withoutACertificateThereIsNoTls() throws Exception {
-        assertNull(Certificates.read(ServerConfig.defaults().tls(), Instant.now()));
+        assertNull(Certificates.read(ServerConfig.defaults(), Instant.now()));
     }
 
     @Test
@@ -206,10 +206,10 @@ class CertificatesTest {
         return read;
     }
 
-    private static ServerConfig.Tls tls(Path certificate, Path key, Map<String, String> more) {
+    private static ServerConfig tls(Path certificate, Path key, Map<String, String> more) {
         Map<String, String> settings = new HashMap<>(more);
         settings.put("tls.certificate", certificate.toString());
         settings.put("tls.key", key.toString());
-        return ServerConfig.of(settings).tls();
+        return ServerConfig.of(settings);
     }
 }

@@ -1,4 +1,4 @@
-package io.blockdb.server.config;
+package io.blockdb.settings;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses and prints sizes and times. */
 final class Quantities {
-    private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]{1,15})\\s*([A-Za-z]*)");
+    private static final Pattern NUMBER_AND_UNIT = Pattern.compile("([0-9]{1,18})\\s*([A-Za-z]*)");
     private static final String[] SIZE_UNITS = {"B", "KB", "MB", "GB", "TB"};
     private static final Map<String, Duration> TIME_UNITS = timeUnits();
 

@@ -1,5 +1,7 @@
 package io.blockdb.server.config;
 
+import io.blockdb.settings.Setting;
+import io.blockdb.settings.SettingValues;
 import java.nio.file.InvalidPathException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -8,19 +10,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The values of the settings, each with its origin. The first value put for a setting wins. */
-final class SettingValues {
+final class GivenValues implements SettingValues {
     private record ValueWithOrigin(Object value, SettingOrigin origin) {}
 
     private final Map<Setting<?>, ValueWithOrigin> given = new LinkedHashMap<>();
 
     /** Puts a value written as text. If it is not valid, adds a complaint instead. */
     <T> void put(Setting<T> setting, String text, SettingOrigin origin, ConfigErrors errors) {
-        put(setting, () -> setting.kind().text().apply(text), "'" + text + "'", origin, errors);
+        put(setting, () -> setting.type().parse(text), "'" + text + "'", origin, errors);
     }
 
-    /** Puts a value of the TOML parser. If it is not valid, adds a complaint instead. */
+    /** Puts a value of a settings file. If it is not valid, adds a complaint instead. */
     <T> void putToml(Setting<T> setting, Object value, String found, SettingOrigin origin, ConfigErrors errors) {
-        put(setting, () -> setting.kind().toml().apply(value), found, origin, errors);
+        put(setting, () -> setting.type().fromFile(value), found, origin, errors);
     }
 
     private <T> void put(
@@ -37,17 +39,17 @@ final class SettingValues {
             return;
         }
         if (value.isEmpty()) {
-            errors.addInvalidValue(origin.where(), setting, found);
+            errors.add(origin.where(), setting.refusal(found));
         } else {
             given.putIfAbsent(setting, new ValueWithOrigin(value.get(), origin));
         }
     }
 
-    /** The value in force. */
-    @SuppressWarnings("unchecked") // put accepts only values of the setting's own kind
-    <T> T get(Setting<T> setting) {
+    @Override
+    @SuppressWarnings("unchecked") // put accepts only values of the setting's own type
+    public <T> T get(Setting<T> setting) {
         ValueWithOrigin found = given.get(setting);
-        return found == null ? standard(setting, setting.standard()) : (T) found.value();
+        return found == null ? setting.declared(setting.standard()) : (T) found.value();
     }
 
     /** Where the value in force comes from. */
@@ -58,14 +60,6 @@ final class SettingValues {
 
     /** The value in force as TOML; null for a secret. */
     <T> @Nullable String print(Setting<T> setting) {
-        return setting.secret() ? null : setting.kind().print().apply(get(setting));
-    }
-
-    /** Parses a value that is part of the settings' definitions. */
-    static <T> T standard(Setting<T> setting, String text) {
-        return setting.kind()
-                .text()
-                .apply(text)
-                .orElseThrow(() -> new AssertionError(setting.path() + " refuses its own default: " + text));
+        return setting.secret() ? null : ConfigText.toml(setting.type().toFile(get(setting)));
     }
 }

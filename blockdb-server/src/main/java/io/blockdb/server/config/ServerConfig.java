@@ -5,7 +5,7 @@ import io.blockdb.db.Options;
 import io.blockdb.settings.DatabaseSettings;
 import io.blockdb.settings.Setting;
 import io.blockdb.settings.SettingValues;
-import java.util.IdentityHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: immutable.
  */
 public final class ServerConfig implements SettingValues {
-    private final IdentityHashMap<Setting<?>, Object> values = new IdentityHashMap<>();
+    private final Map<Setting<?>, Object> values = new HashMap<>();
     private final @Nullable Bucket backupBucket;
     /** Whether the data directory is that of a member, whatever the settings say. */
     private final boolean member;
@@ -76,6 +76,12 @@ public final class ServerConfig implements SettingValues {
     @SuppressWarnings("unchecked") // each value has the type of its setting
     public <T> T get(Setting<T> setting) {
         return (T) Objects.requireNonNull(values.get(setting), "not a setting of the server");
+    }
+
+    /** Leaves out the values, because also an address may contain a secret. */
+    @Override
+    public String toString() {
+        return "the settings of " + get(ClusterSettings.NODE_ID);
     }
 
     /** The engine's options. */

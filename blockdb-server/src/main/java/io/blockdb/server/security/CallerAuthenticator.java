@@ -5,8 +5,8 @@ import io.blockdb.access.Principal;
 import io.blockdb.access.TokenText;
 import io.blockdb.db.Principals;
 import io.blockdb.server.config.AuthSettings;
-import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.Node;
+import io.blockdb.settings.SettingValues;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -49,7 +49,7 @@ public final class CallerAuthenticator {
     /** Maximum length of the header: enough for a name and a password, in UTF-8 and base64. */
     private static final int HEADER_LENGTH_MAX = 8192;
 
-    private final ServerConfig config;
+    private final SettingValues config;
     private final Node node;
     private final InstantSource clock;
     private final InstantSource calendar;
@@ -62,7 +62,7 @@ public final class CallerAuthenticator {
     private final AuditTrail trail = new AuditTrail();
 
     /** A gate that uses one clock for everything. */
-    public CallerAuthenticator(ServerConfig config, Node node, InstantSource clock) {
+    public CallerAuthenticator(SettingValues config, Node node, InstantSource clock) {
         this(config, node, clock, clock);
     }
 
@@ -73,7 +73,7 @@ public final class CallerAuthenticator {
      * @param clock measures sessions and lockouts; must never jump
      * @param calendar the current time, which decides whether tokens have expired
      */
-    public CallerAuthenticator(ServerConfig config, Node node, InstantSource clock, InstantSource calendar) {
+    public CallerAuthenticator(SettingValues config, Node node, InstantSource clock, InstantSource calendar) {
         this.config = config;
         this.node = node;
         this.clock = clock;

@@ -31,16 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests authentication. */
 class CallerAuthenticatorTest {
-    private static final int ROUNDS = 1000;
-    private static final ServerConfig SETTINGS = ServerConfig.of(Map.of(
-            "auth.enabled",
-            "true",
-            "auth.session_duration_hours",
-            "2",
-            "auth.password_rounds",
-            "100000",
-            "auth.lockout_failures",
-            "3"));
+    private static final int ROUNDS = QuickAuthSettings.ROUNDS;
+    private static final QuickAuthSettings SETTINGS = new QuickAuthSettings();
     private static final String PASSWORD = "correct horse";
 
     private final TestClock clock = new TestClock();

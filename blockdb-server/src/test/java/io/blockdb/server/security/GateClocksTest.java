@@ -7,7 +7,6 @@ import io.blockdb.access.Grant;
 import io.blockdb.access.Principal;
 import io.blockdb.access.Role;
 import io.blockdb.db.Options;
-import io.blockdb.server.config.ServerConfig;
 import io.blockdb.server.node.EmbeddedNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,22 +14,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a gate while the machine's clock is changed during a session. */
 class GateClocksTest {
-    private static final int ROUNDS = 1000;
-    private static final ServerConfig SETTINGS = ServerConfig.of(Map.of(
-            "auth.enabled",
-            "true",
-            "auth.session_duration_hours",
-            "2",
-            "auth.password_rounds",
-            "100000",
-            "auth.lockout_failures",
-            "3"));
+    private static final int ROUNDS = QuickAuthSettings.ROUNDS;
+    private static final QuickAuthSettings SETTINGS = new QuickAuthSettings();
 
     private final TestClock steady = new TestClock();
     private final TestClock calendar = new TestClock();

@@ -7,6 +7,8 @@ import io.blockdb.db.TableInfo;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Store;
+import io.blockdb.service.Task;
 import java.io.IOException;
 import java.util.List;
 
@@ -16,22 +18,48 @@ import java.util.List;
  * <p>Threading: one thread at a time.
  */
 public interface ImportDatabase {
-    /** Writes a batch, whole or not at all, and returns when it is durable. */
-    Commit write(WriteBatch batch) throws IOException;
+    /** The entries and tables, for reading. */
+    Store store() throws IOException;
 
-    /** Creates a table. */
-    Commit define(Operation definition) throws IOException;
+    /** The same, for writing. */
+    default Store writable() throws IOException {
+        return store();
+    }
 
-    /** The database at a moment. */
-    Moment read(ReadPoint at) throws IOException;
+    /**
+     * Writes a batch, whole or not at all, and returns when it is durable.
+     *
+     * @throws io.blockdb.db.RefusedException if the rules refuse it; nothing was written
+     */
+    default Commit write(WriteBatch batch) throws IOException {
+        return Task.await(writable().write(batch, Runnable::run)).commit();
+    }
 
-    /** The database as it is now. */
-    Moment now() throws IOException;
+    /** As {@link Store#define(Operation, String)}. */
+    default Commit define(Operation definition) throws IOException {
+        return writable().define(definition, "");
+    }
 
-    /** The tables. */
-    List<TableInfo> tables() throws IOException;
+    /** The database as it is now, or as an open transaction sees it. */
+    default Moment now() throws IOException {
+        return read(ReadPoint.NOW);
+    }
 
-    /** The declared indexes. */
+    /**
+     * The database at a moment.
+     *
+     * @throws IllegalArgumentException if there is no such moment
+     */
+    default Moment read(ReadPoint at) throws IOException {
+        return Task.await(store().read(at));
+    }
+
+    /** The tables, sorted by name. */
+    default List<TableInfo> tables() throws IOException {
+        return now().tables(false).stream().map(Moment.Table::info).toList();
+    }
+
+    /** The declared indexes, sorted by table and name. */
     List<IndexInfo> indexes() throws IOException;
 
     /** Whether the keys are spread over several ledgers. */

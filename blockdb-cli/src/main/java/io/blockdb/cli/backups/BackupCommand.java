@@ -157,10 +157,11 @@ public final class BackupCommand extends BaseCommand {
 
     private BackupReport backup(Database db) throws IOException {
         try (ProgressBar bar = new ProgressBar(session(), "Backing up")) {
-            return db.backup(
-                    directory,
-                    new BackupOptions(withKeys, !copy),
-                    (done, total) -> bar.showWithTimeLeft(done, total, Sizes.format(done)));
+            return db.maintenance()
+                    .backup(
+                            directory,
+                            new BackupOptions(withKeys, !copy),
+                            (done, total) -> bar.showWithTimeLeft(done, total, Sizes.format(done)));
         }
     }
 

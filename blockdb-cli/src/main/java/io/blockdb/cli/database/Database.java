@@ -1,30 +1,20 @@
 package io.blockdb.cli.database;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.BackupOptions;
-import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.Erasure;
-import io.blockdb.db.IndexInfo;
-import io.blockdb.db.KeyRotation;
-import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
-import io.blockdb.db.TableInfo;
-import io.blockdb.db.WriteBatch;
 import io.blockdb.imports.ImportDatabase;
-import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
-import io.blockdb.proof.StateProof;
-import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryKey;
+import io.blockdb.service.Maintenance;
 import io.blockdb.service.Moment;
+import io.blockdb.service.Proofs;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Store;
-import io.blockdb.service.Task;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,31 +31,13 @@ public interface Database extends ImportDatabase {
     /** The author that is recorded with writes; empty if none is. */
     String author() throws IOException;
 
-    /** The entries and tables, for reading. */
-    Store store() throws IOException;
+    /** Receipts, checkpoints and keys. Only {@link DatabaseProvider#signing} gives a database that can sign. */
+    Proofs proofs() throws IOException;
 
-    /** The same, for writing. */
-    default Store writable() throws IOException {
-        return store();
-    }
+    /** Erasures, backups and the change of keys. */
+    Maintenance maintenance() throws IOException;
 
     // ---- Writing
-
-    /**
-     * Writes a batch, whole or not at all, and returns when it is durable.
-     *
-     * @throws io.blockdb.db.RefusedException if the rules refuse it; nothing was written
-     */
-    @Override
-    default Commit write(WriteBatch batch) throws IOException {
-        return Task.await(writable().write(batch, Runnable::run)).commit();
-    }
-
-    /** As {@link Store#define(Operation, String)}. */
-    @Override
-    default Commit define(Operation definition) throws IOException {
-        return define(List.of(definition));
-    }
 
     /** As {@link Store#define(List, String)}. */
     default Commit define(List<Operation> definitions) throws IOException {
@@ -76,16 +48,6 @@ public interface Database extends ImportDatabase {
     default long expiryAfter(Duration lifetime) throws IOException {
         return store().expiryAfter(lifetime);
     }
-
-    /**
-     * Erases the value of one entry, and returns when its bytes are gone from the ledger.
-     *
-     * @param author who erases it; if it is empty, {@link #author} is recorded
-     * @param patience how long to wait for the members of a cluster; null for the server's default
-     */
-    ErasedValue erase(
-            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
-            throws IOException;
 
     /** As {@link io.blockdb.db.Retention#eraseDue}. A server does that by itself. */
     default long eraseDue() throws IOException {
@@ -101,31 +63,11 @@ public interface Database extends ImportDatabase {
     /** Builds the declared indexes, unless a server does that in the background. */
     default void buildIndexes(CopyProgress progress) throws IOException {}
 
-    /** The declared indexes, sorted by table and name. */
-    @Override
-    List<IndexInfo> indexes() throws IOException;
-
     // ---- Reading
 
     /** The height of the newest block, or -1 if there is none. */
     default long height() throws IOException {
         return read(ReadPoint.NOW).cut().height(0);
-    }
-
-    /** The database as it is now, or as an open transaction sees it. */
-    @Override
-    default Moment now() throws IOException {
-        return read(ReadPoint.NOW);
-    }
-
-    /**
-     * The database at a moment.
-     *
-     * @throws IllegalArgumentException if there is no such moment
-     */
-    @Override
-    default Moment read(ReadPoint at) throws IOException {
-        return Task.await(store().read(at));
     }
 
     /** Every revision of a key, the newest first, including deletes and expired revisions. */
@@ -153,53 +95,19 @@ public interface Database extends ImportDatabase {
      */
     default void requireWhole() throws IOException {}
 
-    /** The tables, sorted by name. */
-    @Override
-    default List<TableInfo> tables() throws IOException {
-        return now().tables(false).stream().map(Moment.Table::info).toList();
-    }
-
     /** Moves a database that is open for reading only to the present. Others are always there. */
     default void refresh() throws IOException {}
 
     /** Sizes, counts and heights. */
     DatabaseStatistics statistics() throws IOException;
 
-    // ---- Signing and proving
+    // ---- Proving
 
-    /** The newest signed checkpoint, or null if there is none. */
-    @Nullable
-    Checkpoint newestCheckpoint() throws IOException;
-
-    /** A checkpoint that covers every write answered before the call. */
-    Checkpoint checkpoint() throws IOException;
-
-    /** The receipt of an entry, or null if a checkpoint must be signed first. */
-    @Nullable
-    Receipt coveredReceipt(EntryKey entry) throws IOException;
-
-    /** The receipt of an entry. If no checkpoint covers the entry, one is signed, however long that takes. */
-    Receipt receipt(EntryKey entry) throws IOException;
+    /** The receipt of an entry, or null if this database must be opened for signing first. */
+    default @Nullable Receipt coveredReceipt(EntryKey entry) throws IOException {
+        return proofs().receipt(entry);
+    }
 
     /** Prepares the proofs of a proved table, unless a server does that in the background. */
     default void buildProofs(TableName table, CopyProgress progress) throws IOException {}
-
-    /** One page of a proof of state. It is not checked here. */
-    StateProof prove(StateQuestion question) throws IOException;
-
-    /** Proves that the first {@code from} blocks are unchanged among the first {@code to}. */
-    ConsistencyProof consistency(long from, long to) throws IOException;
-
-    /** The keys that sign, or signed, for this ledger, oldest first. */
-    List<LedgerKey> keys() throws IOException;
-
-    /**
-     * Changes the key that signs.
-     *
-     * @param lost whether no key can sign any more, so that nothing proves the new one
-     */
-    KeyRotation rotateKey(boolean lost) throws IOException;
-
-    /** Copies the database to a directory of its own machine. */
-    BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException;
 }

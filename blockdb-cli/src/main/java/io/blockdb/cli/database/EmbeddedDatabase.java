@@ -13,21 +13,20 @@ import io.blockdb.db.CopyProgress;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
 import io.blockdb.db.KeyRotation;
-import io.blockdb.db.LedgerKey;
-import io.blockdb.db.ProvedTables;
 import io.blockdb.db.Stats;
 import io.blockdb.evidence.EvidencePage;
 import io.blockdb.evidence.EvidenceRights;
 import io.blockdb.evidence.EvidenceSelection;
 import io.blockdb.evidence.EvidenceWriter;
 import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
-import io.blockdb.proof.StateProof;
-import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
+import io.blockdb.service.EntryKey;
+import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.LocalProofs;
 import io.blockdb.service.LocalStore;
+import io.blockdb.service.Maintenance;
 import io.blockdb.service.Replica;
 import io.blockdb.service.Store;
 import io.blockdb.service.StoreException;
@@ -44,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: as {@link BlockDb}.
  */
-public final class EmbeddedDatabase implements Database, Replica {
+public final class EmbeddedDatabase implements Database, Maintenance, Replica {
     private final BlockDb db;
     private final ReadHook beforeReading;
 
@@ -160,18 +159,18 @@ public final class EmbeddedDatabase implements Database, Replica {
     }
 
     @Override
-    public @Nullable Checkpoint newestCheckpoint() throws IOException {
-        return db.newestCheckpoint();
+    public LocalProofs proofs() {
+        return new LocalProofs(db, true);
     }
 
     @Override
-    public Checkpoint checkpoint() throws IOException {
-        return db.checkpoint();
+    public Maintenance maintenance() {
+        return this;
     }
 
     @Override
     public @Nullable Receipt coveredReceipt(EntryKey entry) throws IOException {
-        return covers(db.newestCheckpoint(), entry.sequence()) ? db.receipt(entry.sequence()) : null;
+        return proofs().isCovered(entry) ? db.receipt(entry.sequence()) : null;
     }
 
     /** The receipt of an entry under the {@link #endorsed} checkpoint. */
@@ -226,35 +225,8 @@ public final class EmbeddedDatabase implements Database, Replica {
     }
 
     @Override
-    public Receipt receipt(EntryKey entry) throws IOException {
-        if (!covers(db.newestCheckpoint(), entry.sequence())) {
-            db.checkpoint();
-        }
-        return db.receipt(entry.sequence());
-    }
-
-    private boolean covers(@Nullable Checkpoint signed, long sequence) throws IOException {
-        return signed != null && signed.treeSize() > db.blockOf(sequence).height();
-    }
-
-    @Override
     public void buildProofs(TableName table, CopyProgress progress) throws IOException {
         db.provedTables().build(table, progress);
-    }
-
-    @Override
-    public StateProof prove(StateQuestion question) throws IOException {
-        return db.provedTables().prove(question, ProvedTables.LIMIT_MAX);
-    }
-
-    @Override
-    public ConsistencyProof consistency(long from, long to) throws IOException {
-        return db.consistency(from, to);
-    }
-
-    @Override
-    public List<LedgerKey> keys() throws IOException {
-        return db.keys();
     }
 
     @Override

@@ -2,32 +2,25 @@ package io.blockdb.cli.database;
 
 import io.blockdb.base.Hash;
 import io.blockdb.base.TableName;
-import io.blockdb.db.BackupOptions;
-import io.blockdb.db.BackupReport;
 import io.blockdb.db.Commit;
 import io.blockdb.db.Condition;
 import io.blockdb.db.ConflictException;
 import io.blockdb.db.CopyProgress;
 import io.blockdb.db.Erasure;
 import io.blockdb.db.IndexInfo;
-import io.blockdb.db.KeyRotation;
-import io.blockdb.db.LedgerKey;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Revision;
 import io.blockdb.db.WriteBatch;
-import io.blockdb.proof.Checkpoint;
-import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
-import io.blockdb.proof.StateProof;
-import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
+import io.blockdb.service.EntryKey;
+import io.blockdb.service.Maintenance;
 import io.blockdb.service.Moment;
+import io.blockdb.service.Proofs;
 import io.blockdb.service.Store;
 import io.blockdb.service.Tx;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -42,8 +35,11 @@ public final class TransactionDatabase implements Database {
 
     private final Database outside;
     private final Tx transaction;
+    private final boolean onlyReads;
 
-    public TransactionDatabase(Database outside, Tx transaction) {
+    /** @param onlyReads whether the command changes nothing. Only then does it get the proofs that exist already */
+    TransactionDatabase(Database outside, Tx transaction, boolean onlyReads) {
+        this.onlyReads = onlyReads;
         this.outside = outside;
         this.transaction = transaction;
     }
@@ -110,13 +106,6 @@ public final class TransactionDatabase implements Database {
     }
 
     @Override
-    public ErasedValue erase(
-            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
-            throws IOException {
-        throw refused();
-    }
-
-    @Override
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
         outside.erasures(pendingOnly, visitor);
     }
@@ -142,47 +131,26 @@ public final class TransactionDatabase implements Database {
     }
 
     @Override
-    public @Nullable Checkpoint newestCheckpoint() throws IOException {
-        return outside.newestCheckpoint();
-    }
-
-    @Override
-    public Checkpoint checkpoint() throws IOException {
-        throw refused();
-    }
-
-    @Override
     public @Nullable Receipt coveredReceipt(EntryKey entry) throws IOException {
         return outside.coveredReceipt(entry);
     }
 
+    /** A proof of state would not show the writes of the transaction. */
     @Override
-    public Receipt receipt(EntryKey entry) throws IOException {
+    public void buildProofs(TableName table, CopyProgress progress) throws IOException {
         throw refused();
     }
 
     @Override
-    public StateProof prove(StateQuestion question) throws IOException {
-        throw refused();
+    public Proofs proofs() throws IOException {
+        if (!onlyReads) {
+            throw refused();
+        }
+        return outside.proofs();
     }
 
     @Override
-    public ConsistencyProof consistency(long from, long to) throws IOException {
-        return outside.consistency(from, to);
-    }
-
-    @Override
-    public List<LedgerKey> keys() throws IOException {
-        return outside.keys();
-    }
-
-    @Override
-    public KeyRotation rotateKey(boolean lost) throws IOException {
-        throw refused();
-    }
-
-    @Override
-    public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
+    public Maintenance maintenance() throws IOException {
         throw refused();
     }
 }

@@ -47,17 +47,17 @@ public final class TransactionDatabaseProvider implements DatabaseProvider {
 
     @Override
     public <T> T reading(Work<T> work) throws IOException {
-        return outside.reading(db -> work.with(new TransactionDatabase(db, transaction)));
+        return outside.reading(db -> work.with(new TransactionDatabase(db, transaction, true)));
     }
 
     @Override
     public <T> T writing(Work<T> work) throws IOException {
-        return reading(work);
+        return outside.reading(db -> work.with(new TransactionDatabase(db, transaction, false)));
     }
 
     @Override
     public <T> T signing(Work<T> work) throws IOException {
-        return reading(work);
+        return writing(work);
     }
 
     /** An import remembers how far it came, which would be wrong after a rollback. */

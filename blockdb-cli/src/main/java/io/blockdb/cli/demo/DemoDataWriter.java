@@ -128,6 +128,7 @@ final class DemoDataWriter {
                 .write(put(new WriteBatch(), CUSTOMERS, person.id(), person.json()))
                 .sequence();
         users.admin()
+                .maintenance()
                 .erase(
                         CUSTOMERS,
                         bytes(person.id()),

@@ -1,6 +1,5 @@
 package io.blockdb.cli.doctor;
 
-import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.output.ErrorReport;
 import io.blockdb.db.LedgerKey;
@@ -56,7 +55,7 @@ final class SignerFindings {
     /** Empty if the database cannot be read, which is a finding of its own. */
     private static List<LedgerKey> keys(DatabaseProvider source) {
         try {
-            return source.reading(Database::keys);
+            return source.reading(db -> db.proofs().keys());
         } catch (IOException e) {
             return List.of();
         }

@@ -3,7 +3,6 @@ package io.blockdb.cli.entries;
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.EmbeddedDatabase;
-import io.blockdb.cli.database.ErasedValue;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.frame.UnknownTable;
@@ -18,6 +17,7 @@ import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;
 import io.blockdb.db.Revision;
 import io.blockdb.service.Entry;
+import io.blockdb.service.ErasedValue;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Encoding;
 import io.blockdb.text.Text;
@@ -362,7 +362,8 @@ public final class EraseCommand extends BaseCommand {
     }
 
     private EraseResult erase(Database db, TableName name, byte[] key, long number, String why) throws IOException {
-        ErasedValue erased = db.erase(name, key, number, why, author, wait == null ? null : Duration.ofSeconds(wait));
+        ErasedValue erased =
+                db.maintenance().erase(name, key, number, why, author, wait == null ? null : Duration.ofSeconds(wait));
         if (!purge) {
             return new EraseResult(
                     erased.commit(), erased.copies(), erased.members(), erased.backupPending(), List.of());

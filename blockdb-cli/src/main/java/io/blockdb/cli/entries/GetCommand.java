@@ -2,7 +2,6 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.database.SingleShardGuard;
 import io.blockdb.cli.frame.AtOption;
 import io.blockdb.cli.frame.BaseCommand;
@@ -27,6 +26,7 @@ import io.blockdb.proof.StateQuestion;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
+import io.blockdb.service.EntryKey;
 import io.blockdb.service.NoSuchMomentException;
 import io.blockdb.text.UsageException;
 import java.io.IOException;

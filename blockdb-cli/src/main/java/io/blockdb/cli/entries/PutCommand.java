@@ -2,7 +2,6 @@ package io.blockdb.cli.entries;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Database;
-import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.frame.TableOption;
 import io.blockdb.cli.output.ErrorReport;
@@ -14,6 +13,7 @@ import io.blockdb.db.DuplicateKeyException;
 import io.blockdb.db.WriteBatch;
 import io.blockdb.proof.Receipt;
 import io.blockdb.rows.OperationLine;
+import io.blockdb.service.EntryKey;
 import io.blockdb.text.TimeToLive;
 import io.blockdb.text.UsageException;
 import java.io.IOException;
@@ -157,7 +157,7 @@ public final class PutCommand extends BaseCommand {
             return new PutResult(commit, null, null);
         }
         try {
-            return new PutResult(commit, db.receipt(new EntryKey(commit.sequence(), name, keyBytes)), null);
+            return new PutResult(commit, db.proofs().receipt(new EntryKey(commit.sequence(), name, keyBytes)), null);
         } catch (IOException e) {
             return new PutResult(commit, null, e);
         }

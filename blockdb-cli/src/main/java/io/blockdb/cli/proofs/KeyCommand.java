@@ -1,6 +1,5 @@
 package io.blockdb.cli.proofs;
 
-import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.BaseCommand;
 import io.blockdb.cli.output.Column;
@@ -65,7 +64,7 @@ public final class KeyCommand extends BaseCommand {
         OutputFormat format = format();
         List<LedgerKey> keys = new ArrayList<>();
         for (DatabaseProvider source : ledger.all(database())) {
-            keys.addAll(source.reading(Database::keys));
+            keys.addAll(source.reading(db -> db.proofs().keys()));
         }
         if (format == OutputFormat.RAW) {
             print(keys);

@@ -52,7 +52,8 @@ final class KeyRotateCommand extends BaseCommand {
             throw new UsageException("--receipt cannot be combined with --lost: no older key signs for the new one");
         }
         ReceiptFile.check(receiptFile);
-        KeyRotation rotation = ledger.one(database()).signing(db -> db.rotateKey(lost));
+        KeyRotation rotation =
+                ledger.one(database()).signing(db -> db.maintenance().rotateKey(lost));
         for (VerifierKey retired : rotation.retired()) {
             messages().note("key " + retired.keyId() + " is retired; what it signed stays valid");
         }

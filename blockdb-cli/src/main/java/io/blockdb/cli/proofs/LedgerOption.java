@@ -2,7 +2,6 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.RemoteDatabaseProvider;
 import io.blockdb.cli.frame.RemoteShards;
@@ -69,7 +68,7 @@ public final class LedgerOption {
         }
         RemoteDatabase server = RemoteShards.serverOf(source);
         DatabaseProvider ledger = server == null ? source : new RemoteDatabaseProvider(server.ledger(wanted, false));
-        if (ledger.reading(Database::keys).stream()
+        if (ledger.reading(db -> db.proofs().keys()).stream()
                 .noneMatch(key -> key.key().origin().ledgerId().equals(wanted))) {
             throw new UsageException("--ledger: this database is not ledger " + wanted + "; 'key' shows which it is");
         }

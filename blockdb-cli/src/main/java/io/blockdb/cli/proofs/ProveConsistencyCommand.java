@@ -99,6 +99,6 @@ public final class ProveConsistencyCommand extends BaseCommand {
                             + ", the newer one " + newer.treeSize() + ", and the ledger has " + blocks);
             return Optional.empty();
         }
-        return Optional.of(db.consistency(older.treeSize(), newer.treeSize()));
+        return Optional.of(db.proofs().consistency(older.treeSize(), newer.treeSize()));
     }
 }

@@ -140,7 +140,7 @@ public final class ProvedRead {
         String trusted = "";
         for (StateQuestion next = first; next != null; ) {
             session.cancellation().check();
-            StateProof proof = db.prove(next);
+            StateProof proof = db.proofs().prove(next);
             ProvedState page;
             try {
                 if (!proof.receipt().checkpoint().equals(trusted) && !ledger.has(proof.receipt())) {

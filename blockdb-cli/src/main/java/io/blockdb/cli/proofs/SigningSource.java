@@ -2,12 +2,12 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.db.CannotSignException;
 import io.blockdb.db.DatabaseInUseException;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.Receipt;
+import io.blockdb.service.EntryKey;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -56,7 +56,7 @@ public final class SigningSource {
             return lookup.receipt();
         }
         try {
-            return source.signing(db -> db.receipt(entry));
+            return source.signing(db -> db.proofs().receipt(entry));
         } catch (DatabaseInUseException e) {
             throw new IOException(
                     "no signed checkpoint covers the entry yet, and none can be signed now, because " + e.getMessage()
@@ -84,9 +84,10 @@ public final class SigningSource {
             return newest.get();
         }
         try {
-            return source.signing(Database::checkpoint);
+            return source.signing(db -> db.proofs().checkpoint());
         } catch (DatabaseInUseException e) {
-            Optional<Checkpoint> signed = source.reading(db -> Optional.ofNullable(db.newestCheckpoint()));
+            Optional<Checkpoint> signed =
+                    source.reading(db -> Optional.ofNullable(db.proofs().newestCheckpoint()));
             if (signed.isEmpty()) {
                 throw e;
             }
@@ -98,19 +99,20 @@ public final class SigningSource {
             }
             messages.note(
                     "the directory cannot be written to, so no new checkpoint was signed: this is the newest" + " one");
-            return source.reading(Database::checkpoint);
+            return source.reading(db -> db.proofs().checkpoint());
         }
     }
 
     /** Returns the newest signed checkpoint if it covers at least {@code size} blocks, else signs a new one. */
     public Checkpoint checkpoint(long size) throws IOException {
-        Optional<Checkpoint> newest = source.reading(db -> Optional.ofNullable(db.newestCheckpoint()));
+        Optional<Checkpoint> newest =
+                source.reading(db -> Optional.ofNullable(db.proofs().newestCheckpoint()));
         return newest.isPresent() && newest.get().treeSize() >= size ? newest.get() : checkpoint();
     }
 
     /** The newest signed checkpoint, if it covers every block. */
     private static Optional<Checkpoint> covering(Database db) throws IOException {
-        Checkpoint signed = db.newestCheckpoint();
+        Checkpoint signed = db.proofs().newestCheckpoint();
         return signed != null && signed.treeSize() > db.height() ? Optional.of(signed) : Optional.empty();
     }
 

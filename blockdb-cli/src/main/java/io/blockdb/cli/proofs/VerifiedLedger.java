@@ -2,7 +2,6 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.cli.database.DatabaseProvider;
-import io.blockdb.cli.database.EntryKey;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.output.ErrorOutput;
 import io.blockdb.client.LedgerConflictException;
@@ -20,6 +19,7 @@ import io.blockdb.proof.Receipt;
 import io.blockdb.proof.VerifierKey;
 import io.blockdb.service.BlockRef;
 import io.blockdb.service.Entry;
+import io.blockdb.service.EntryKey;
 import io.blockdb.text.CountFormat;
 import io.blockdb.text.Text;
 import java.io.IOException;
@@ -65,7 +65,7 @@ final class VerifiedLedger {
         @Override
         public @Nullable GrowthProof growth(long from, long to) {
             try {
-                return new GrowthProof(source.reading(db -> db.consistency(from, to)), null);
+                return new GrowthProof(source.reading(db -> db.proofs().consistency(from, to)), null);
             } catch (IllegalArgumentException e) {
                 return null; // the ledger does not have that many blocks
             } catch (IOException e) {

@@ -2,7 +2,6 @@ package io.blockdb.cli.proofs;
 
 import io.blockdb.base.LedgerId;
 import io.blockdb.base.TableName;
-import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.DatabaseProvider;
 import io.blockdb.cli.frame.CliSession;
 import io.blockdb.cli.frame.RemoteDatabaseProvider;
@@ -92,8 +91,9 @@ public final class VerifiedRead {
 
     /** The keys that a ledger lists. */
     private static List<VerifierKey> named(DatabaseProvider ledger) throws IOException {
-        List<VerifierKey> named =
-                ledger.reading(Database::keys).stream().map(LedgerKey::key).toList();
+        List<VerifierKey> named = ledger.reading(db -> db.proofs().keys()).stream()
+                .map(LedgerKey::key)
+                .toList();
         if (named.isEmpty()) {
             throw new IOException("the database lists no key that signs for it: nothing can be proved");
         }

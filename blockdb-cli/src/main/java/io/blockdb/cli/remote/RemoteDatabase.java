@@ -5,8 +5,6 @@ import io.blockdb.base.TableName;
 import io.blockdb.cli.database.Accounts;
 import io.blockdb.cli.database.Database;
 import io.blockdb.cli.database.DatabaseStatistics;
-import io.blockdb.cli.database.EntryKey;
-import io.blockdb.cli.database.ErasedValue;
 import io.blockdb.cli.database.NotAllowedException;
 import io.blockdb.cli.database.Verification;
 import io.blockdb.client.wire.AccountCalls;
@@ -37,8 +35,12 @@ import io.blockdb.proof.StateProof;
 import io.blockdb.proof.StateQuestion;
 import io.blockdb.proof.Wanted;
 import io.blockdb.service.EntryDetail;
+import io.blockdb.service.EntryKey;
+import io.blockdb.service.ErasedValue;
 import io.blockdb.service.ErrorCode;
+import io.blockdb.service.Maintenance;
 import io.blockdb.service.Moment;
+import io.blockdb.service.Proofs;
 import io.blockdb.service.Store;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -57,7 +59,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: one thread at a time.
  */
-public final class RemoteDatabase implements Database {
+public final class RemoteDatabase implements Database, Proofs, Maintenance {
     private final UrlTransport transport;
     private final ApiConnection connection;
     private final ProofCalls proofs;
@@ -226,6 +228,16 @@ public final class RemoteDatabase implements Database {
     // ---- Signing and proving
 
     @Override
+    public Proofs proofs() {
+        return this;
+    }
+
+    @Override
+    public Maintenance maintenance() {
+        return this;
+    }
+
+    @Override
     public @Nullable Checkpoint newestCheckpoint() throws IOException {
         return execute(proofs.checkpoint(0).orEmpty(ErrorCode.NOT_FOUND)).orElse(null);
     }
@@ -233,11 +245,6 @@ public final class RemoteDatabase implements Database {
     @Override
     public Checkpoint checkpoint() throws IOException {
         return execute(proofs.checkpoint(height() + 1));
-    }
-
-    @Override
-    public Receipt coveredReceipt(EntryKey entry) throws IOException {
-        return receipt(entry);
     }
 
     @Override

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.blockdb.base.TableName;
 import io.blockdb.cli.remote.ClientCredentials;
+import io.blockdb.cli.remote.RemoteDatabase;
 import io.blockdb.cli.remote.RemoteStore;
 import io.blockdb.cli.remote.UrlTransport;
 import io.blockdb.client.wire.AdminCalls;
-import io.blockdb.client.wire.ApiConnection;
 import io.blockdb.db.Operation;
 import io.blockdb.db.Query;
 import io.blockdb.db.Revision;
@@ -47,10 +47,12 @@ class RemoteStoreTest extends StoreContract {
     void start(@TempDir Path temp) throws IOException {
         server = Server.start(ServerConfig.of(
                 Map.of("database.data_dir", temp.toString(), "server.port", "0", "server.shutdown_timeout", "0s")));
+        store = (RemoteStore) new RemoteDatabase(transportTo(server)).store();
+    }
+
+    static UrlTransport transportTo(Server server) {
         List<URI> servers = List.of(URI.create("http://127.0.0.1:" + server.port()));
-        UrlTransport transport =
-                new UrlTransport(servers, new ClientCredentials(null, null), 0, "test", LockSupport::parkNanos);
-        store = new RemoteStore(new ApiConnection(servers, transport), null);
+        return new UrlTransport(servers, new ClientCredentials(null, null), 0, "test", LockSupport::parkNanos);
     }
 
     @AfterAll

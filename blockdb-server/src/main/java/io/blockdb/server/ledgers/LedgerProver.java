@@ -15,8 +15,8 @@ import io.blockdb.proof.StateProof;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeShards;
 import io.blockdb.service.Consistency;
-import io.blockdb.service.ErrorCode;
-import io.blockdb.service.StoreException;
+import io.blockdb.service.EntryKey;
+import io.blockdb.service.LocalProofs;
 import io.blockdb.service.Task;
 import io.blockdb.shards.OutcomeEntry;
 import io.blockdb.shards.Shards;
@@ -64,11 +64,7 @@ final class LedgerProver implements Prover {
     }
 
     private static Receipt signed(BlockDb db, long sequence) throws IOException {
-        try {
-            return db.receipt(sequence);
-        } catch (IllegalArgumentException e) {
-            throw new StoreException(ErrorCode.NOT_FOUND, String.valueOf(e.getMessage()));
-        }
+        return new LocalProofs(db, false).receipt(EntryKey.of(sequence));
     }
 
     @Override

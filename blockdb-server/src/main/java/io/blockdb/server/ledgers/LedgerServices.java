@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param activity the newest writes, and those of one batch
  * @param tiles the ledger tree as a tiled log
  * @param reports verification, lists and figures
- * @param upkeep erasures and backups
+ * @param maintenance erasures and backups
  * @param backup the continuous backup
  * @param members the members of the cluster
  * @param holders the way to a ledger that this member does not hold
@@ -26,7 +26,7 @@ public record LedgerServices(
         ActivityService activity,
         TileService tiles,
         ReportService reports,
-        MaintenanceService upkeep,
+        MaintenanceService maintenance,
         BackupTask backup,
         MembershipService members,
         LedgerRequestForwarder holders) {

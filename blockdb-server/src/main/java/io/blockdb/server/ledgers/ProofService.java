@@ -2,7 +2,6 @@ package io.blockdb.server.ledgers;
 
 import io.blockdb.base.TableName;
 import io.blockdb.db.BlockDb;
-import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
@@ -172,12 +171,6 @@ public final class ProofService {
     /** As {@link BlockDb#keys}. */
     public List<LedgerKey> keys(LedgerTarget target) throws IOException {
         return database(target).keys();
-    }
-
-    /** As {@link Node#rotateKey}. */
-    public KeyRotation rotateKey(LedgerTarget target, boolean lost) throws IOException {
-        String unused = target.guard().confirmAdmin();
-        return node.ledger(target.shard()).rotateKey(lost);
     }
 
     private <R> R ask(int shard, ShardService.Call<Prover, R> call) throws IOException {

@@ -8,6 +8,7 @@ import io.blockdb.db.Principals;
 import io.blockdb.db.Stats;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.service.Consistency;
+import io.blockdb.service.ErasedValue;
 import io.blockdb.service.HostedStore;
 import io.blockdb.service.LocalStore;
 import io.blockdb.service.Replica;
@@ -65,7 +66,7 @@ public interface Node extends Replica, AutoCloseable {
      *
      * @param erasure the result of {@link #erase}
      */
-    default List<MemberErasureStatus> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+    default List<ErasedValue.Member> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
         return List.of();
     }
 

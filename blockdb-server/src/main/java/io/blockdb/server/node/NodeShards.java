@@ -11,6 +11,7 @@ import io.blockdb.raft.placement.ClusterTopology;
 import io.blockdb.raft.placement.ReplicaStatus;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
+import io.blockdb.service.ErasedValue;
 import io.blockdb.shards.ShardedStore;
 import io.blockdb.shards.Shards;
 import java.io.IOException;
@@ -205,11 +206,11 @@ public final class NodeShards {
 
         /** A copy that waits for its deletion is in no group, and gets no erasure. */
         @Override
-        public List<MemberErasureStatus> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
-            List<MemberErasureStatus> all = new ArrayList<>(super.awaitErased(erasure, patience));
+        public List<ErasedValue.Member> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+            List<ErasedValue.Member> all = new ArrayList<>(super.awaitErased(erasure, patience));
             for (ReplicaStatus copy : created.join().replicas().lastTopology().of(shard)) {
                 if (all.stream().noneMatch(known -> known.id().equals(copy.nodeId()))) {
-                    all.add(new MemberErasureStatus(copy.nodeId(), true, false, false));
+                    all.add(new ErasedValue.Member(copy.nodeId(), true, false, false));
                 }
             }
             return all;

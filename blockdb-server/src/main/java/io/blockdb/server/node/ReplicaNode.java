@@ -11,6 +11,7 @@ import io.blockdb.raft.RaftMember;
 import io.blockdb.server.config.ClusterSettings;
 import io.blockdb.server.config.ServerConfig;
 import io.blockdb.service.Consistency;
+import io.blockdb.service.ErasedValue;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -67,10 +68,9 @@ abstract class ReplicaNode extends LocalNode {
     }
 
     @Override
-    public List<MemberErasureStatus> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
+    public List<ErasedValue.Member> awaitErased(Commit erasure, Duration patience) throws UnavailableException {
         return member().awaitErased(erasure, patience).stream()
-                .map(each ->
-                        new MemberErasureStatus(each.nodeId(), each.reachable(), each.overwritten(), each.purged()))
+                .map(each -> new ErasedValue.Member(each.nodeId(), each.reachable(), each.overwritten(), each.purged()))
                 .toList();
     }
 

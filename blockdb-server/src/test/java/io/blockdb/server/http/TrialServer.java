@@ -21,12 +21,12 @@ import io.blockdb.server.metrics.Warnings;
 import io.blockdb.server.net.SharedPortResources;
 import io.blockdb.server.node.ClusterHealth;
 import io.blockdb.server.node.EmbeddedNode;
-import io.blockdb.server.node.MemberErasureStatus;
 import io.blockdb.server.node.Node;
 import io.blockdb.server.node.NodeStatus;
 import io.blockdb.server.node.UnavailableException;
 import io.blockdb.server.security.CallerAuthenticator;
 import io.blockdb.server.transactions.OpenTransactions;
+import io.blockdb.service.ErasedValue;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.settings.DatabaseSettings;
 import java.io.IOException;
@@ -121,7 +121,7 @@ public final class TrialServer implements AutoCloseable {
                         return new ClusterHealth(List.of(new ClusterHealth.Problem(0, "node2", "it is away")), true, 0);
                     }
                     if (changesMembers && method.getName().equals("awaitErased")) {
-                        return List.of(new MemberErasureStatus("node2", true, true, true));
+                        return List.of(new ErasedValue.Member("node2", true, true, true));
                     }
                     if (Set.of("store", "ledger").contains(method.getName())) {
                         return InvocationHandler.invokeDefault(self, method, arguments);

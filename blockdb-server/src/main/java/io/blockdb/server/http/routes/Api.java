@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param memory what clients may take
  * @param feed the live feed
  * @param transactions the transactions that clients have begun
- * @param ledgers proofs, reports and upkeep
+ * @param ledgers proofs, reports and maintenance
  * @param witnesses its witnesses, and the one that it is
  * @param traffic the threads, limits and log of its port
  * @param monitoring the sources of health and metrics
@@ -102,7 +102,7 @@ public record Api(
                         new BlockResource(targets, read, ledgers.blocks()).routes(),
                         new ActivityResource(targets, ledgers.activity()).routes(),
                         new VerifyResource(targets, ledgers.reports()).routes(),
-                        new MaintenanceResource(targets, ledgers.upkeep(), ledgers.reports()).routes(),
+                        new MaintenanceResource(targets, ledgers.maintenance(), ledgers.reports()).routes(),
                         new HealthResource(node, monitoring, ledgers.reports(), ledgers.backup()).routes(),
                         new StatsResource(node, monitoring, ledgers.reports()).routes(),
                         new ClusterResource(node, ledgers.members()).routes(),

@@ -1,10 +1,6 @@
 package io.blockdb.server.http.routes;
 
-import io.blockdb.db.Commit;
 import io.blockdb.db.IndexInfo;
-import io.blockdb.db.Operation;
-import io.blockdb.db.TableInfo;
-import io.blockdb.db.WriteBatch;
 import io.blockdb.imports.ImportBatch;
 import io.blockdb.imports.ImportDatabase;
 import io.blockdb.rows.OperationLine;
@@ -14,6 +10,7 @@ import io.blockdb.server.security.AccessGuard;
 import io.blockdb.service.MemoryBudget;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
+import io.blockdb.service.Store;
 import io.blockdb.service.Task;
 import java.io.IOException;
 import java.time.Duration;
@@ -48,13 +45,8 @@ record GuardedImportDatabase(AccessGuard guard, ReportService reports, MemoryBud
     }
 
     @Override
-    public Commit write(WriteBatch batch) throws IOException {
-        return Task.await(guard.store().write(batch, Runnable::run)).commit();
-    }
-
-    @Override
-    public Commit define(Operation definition) throws IOException {
-        return guard.store().define(definition, "");
+    public Store store() {
+        return guard.store();
     }
 
     @Override
@@ -65,16 +57,6 @@ record GuardedImportDatabase(AccessGuard guard, ReportService reports, MemoryBud
                 values.take(length, "a stored value");
             }
         })));
-    }
-
-    @Override
-    public Moment now() throws IOException {
-        return read(ReadPoint.NOW);
-    }
-
-    @Override
-    public List<TableInfo> tables() throws IOException {
-        return now().tables(false).stream().map(Moment.Table::info).toList();
     }
 
     /** Shards have no unique indexes, and an import asks for no others. */

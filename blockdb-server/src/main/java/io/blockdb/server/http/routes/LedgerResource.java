@@ -1,7 +1,6 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
-import io.blockdb.db.KeyRotation;
 import io.blockdb.db.LedgerKey;
 import io.blockdb.proof.Bundle;
 import io.blockdb.proof.Checkpoint;
@@ -10,7 +9,6 @@ import io.blockdb.proof.Wanted;
 import io.blockdb.server.http.ContentNegotiation;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
-import io.blockdb.server.http.RequestBodyReader;
 import io.blockdb.server.http.RequestMemory;
 import io.blockdb.server.http.Route;
 import io.blockdb.server.http.RouteAccess;
@@ -59,12 +57,7 @@ record LedgerResource(
                         PATH + "/keys",
                         RouteAccess.READ,
                         List.of(ContentNegotiation.TEXT, ContentNegotiation.JSON),
-                        targets.ledger(this::keys)),
-                new Route(
-                        HandlerType.POST,
-                        PATH + "/keys/rotate",
-                        RouteAccess.ADMIN,
-                        RequestBodyReader.small(targets.ledger(this::rotate))));
+                        targets.ledger(this::keys)));
     }
 
     private void receipt(Context ctx, LedgerTarget target) throws IOException {
@@ -165,20 +158,6 @@ record LedgerResource(
                 json.writeEndObject();
             }
             json.writeEndArray();
-        });
-    }
-
-    private void rotate(Context ctx, LedgerTarget target) throws IOException {
-        KeyRotation rotation =
-                proofs.rotateKey(target, HttpArguments.body(ctx, "lost").flag("lost", false));
-        HttpReplies.success(ctx, json -> {
-            json.writeStringField("vkey", rotation.key().toString());
-            RecordJson.field(json, "retired", rotation.retired());
-            Receipt handover = rotation.handover();
-            if (handover != null) {
-                json.writeFieldName("handover");
-                json.writeRawValue(handover.toJson());
-            }
         });
     }
 }

@@ -1,7 +1,10 @@
 package io.blockdb.server.http.routes;
 
 import io.blockdb.base.TableName;
+import io.blockdb.db.BackupOptions;
 import io.blockdb.db.BackupReport;
+import io.blockdb.db.KeyRotation;
+import io.blockdb.proof.Receipt;
 import io.blockdb.server.http.HttpArguments;
 import io.blockdb.server.http.HttpReplies;
 import io.blockdb.server.http.RequestBodyReader;
@@ -18,26 +21,25 @@ import io.blockdb.server.ledgers.MaintenanceService;
 import io.blockdb.server.ledgers.ReportService;
 import io.blockdb.service.Entry;
 import io.blockdb.service.EntryDetail;
+import io.blockdb.service.ErasedValue;
 import io.blockdb.service.Moment;
 import io.blockdb.service.ReadPoint;
 import io.blockdb.service.Task;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
 /**
- * Erases values, lists the erasures, and writes backups.
+ * Erases values, lists the erasures, changes keys, and writes backups.
  *
  * <p>Threading: any thread.
  */
-record MaintenanceResource(LedgerResolver targets, MaintenanceService upkeep, ReportService reports) {
+record MaintenanceResource(LedgerResolver targets, MaintenanceService maintenance, ReportService reports) {
     /** Has room for a key in base64, and for a reason. */
     private static final int BODY_BYTES_MAX = 256 << 10;
-
-    /** How long an erasure waits for the members of the cluster. Clients give up later. */
-    private static final long ERASE_WAIT_MILLIS = 10_000;
 
     private static final long ERASE_WAIT_MILLIS_MAX = 600_000;
 
@@ -49,8 +51,12 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService upkeep, Re
                         RouteAccess.ADMIN,
                         RequestBodyReader.first(BODY_BYTES_MAX, this::erase)),
                 new Route(HandlerType.GET, "/api/v1/erasures", RouteAccess.AUDIT, targets.all(this::erasures)),
+                new Route(HandlerType.POST, "/api/v1/backup", RouteAccess.ADMIN, RequestBodyReader.small(this::backup)),
                 new Route(
-                        HandlerType.POST, "/api/v1/backup", RouteAccess.ADMIN, RequestBodyReader.small(this::backup)));
+                        HandlerType.POST,
+                        "/api/v1/ledger/keys/rotate",
+                        RouteAccess.ADMIN,
+                        RequestBodyReader.small(targets.ledger(this::rotate))));
     }
 
     private void erase(Context asked) throws IOException {
@@ -60,7 +66,7 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService upkeep, Re
                 JsonByteEncoding.named(body.text("encoding")).decode("key", body.requiredText("key")), "the key");
         String reason = body.requiredText("reason");
         long named = body.number("sequence_number", -1);
-        long wait = body.number("wait_ms", ERASE_WAIT_MILLIS);
+        long wait = body.number("wait_ms", MaintenanceService.ERASE_PATIENCE.toMillis());
         if (wait > ERASE_WAIT_MILLIS_MAX) {
             throw HttpProblem.invalid("wait_ms must be at most " + ERASE_WAIT_MILLIS_MAX);
         }
@@ -72,11 +78,14 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService upkeep, Re
                 throw EntryJson.notFound(key);
             }
             long sequence = newest == null ? named : newest.revision().sequence();
-            answer(ctx, sequence, upkeep.erase(target, table, key, sequence, reason, Duration.ofMillis(wait)));
+            answer(
+                    ctx,
+                    sequence,
+                    maintenance.of(target).erase(table, key, sequence, reason, "", Duration.ofMillis(wait)));
         });
     }
 
-    private static void answer(Context ctx, long sequence, MaintenanceService.ErasureSummary erased) {
+    private static void answer(Context ctx, long sequence, ErasedValue erased) {
         HttpReplies.success(ctx, json -> {
             json.writeNumberField("erased_sequence", sequence);
             EntryJson.commit(json, erased.commit());
@@ -91,7 +100,7 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService upkeep, Re
                 json.writeBooleanField(
                         "erased_everywhere",
                         !Boolean.TRUE.equals(backupPending)
-                                && erased.members().stream().allMatch(each -> each.overwritten() && each.logPurged()));
+                                && erased.members().stream().allMatch(ErasedValue.Member::done));
                 RecordJson.field(json, "members", erased.members());
             }
         });
@@ -117,15 +126,31 @@ record MaintenanceResource(LedgerResolver targets, MaintenanceService upkeep, Re
     }
 
     private void backup(Context ctx) throws IOException {
-        MaintenanceService.Backup backup = upkeep.backup(
-                HttpArguments.guard(ctx), HttpArguments.body(ctx, "name").requiredText("name"));
-        BackupReport report = backup.report();
+        String name = HttpArguments.body(ctx, "name").requiredText("name");
+        Path directory = maintenance.directory(name);
+        BackupReport report = maintenance
+                .of(new LedgerTarget(HttpArguments.guard(ctx), 0, true))
+                .backup(Path.of(name), BackupOptions.DEFAULT, (done, total) -> {});
         HttpReplies.success(ctx, json -> {
-            json.writeStringField("directory", backup.directory().toString());
+            json.writeStringField("directory", directory.toString());
             RecordJson.fields(json, report);
             if (!report.shards().isEmpty()) {
                 json.writeStringField("cut", report.cut());
                 RecordJson.byShard(json, "shards", report.shards());
+            }
+        });
+    }
+
+    private void rotate(Context ctx, LedgerTarget target) throws IOException {
+        KeyRotation rotation =
+                maintenance.of(target).rotateKey(HttpArguments.body(ctx, "lost").flag("lost", false));
+        HttpReplies.success(ctx, json -> {
+            json.writeStringField("vkey", rotation.key().toString());
+            RecordJson.field(json, "retired", rotation.retired());
+            Receipt handover = rotation.handover();
+            if (handover != null) {
+                json.writeFieldName("handover");
+                json.writeRawValue(handover.toJson());
             }
         });
     }

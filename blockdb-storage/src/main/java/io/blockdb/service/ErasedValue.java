@@ -1,4 +1,4 @@
-package io.blockdb.cli.database;
+package io.blockdb.service;
 
 import io.blockdb.db.Commit;
 import io.blockdb.db.ErasureCopies;

@@ -1,4 +1,4 @@
-package io.blockdb.cli.database;
+package io.blockdb.service;
 
 import io.blockdb.base.TableName;
 import io.blockdb.proof.Receipt;

@@ -1,0 +1,70 @@
+package io.blockdb.service;
+
+import io.blockdb.db.BlockDb;
+import io.blockdb.db.LedgerKey;
+import io.blockdb.db.ProvedTables;
+import io.blockdb.proof.Checkpoint;
+import io.blockdb.proof.ConsistencyProof;
+import io.blockdb.proof.Receipt;
+import io.blockdb.proof.StateProof;
+import io.blockdb.proof.StateQuestion;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The proofs of a ledger in this process. It checks no rights.
+ *
+ * @param signsFirst whether a receipt waits for its checkpoint however long that takes. Otherwise it fails with a {@link
+ *     io.blockdb.db.CheckpointPendingException} while many blocks must be read back
+ */
+public record LocalProofs(BlockDb db, boolean signsFirst) implements Proofs {
+    @Override
+    public @Nullable Checkpoint newestCheckpoint() throws IOException {
+        return db.newestCheckpoint();
+    }
+
+    @Override
+    public Checkpoint checkpoint() throws IOException {
+        return db.checkpoint();
+    }
+
+    @Override
+    public StateProof prove(StateQuestion question) throws IOException {
+        return db.provedTables().prove(question, ProvedTables.LIMIT_MAX);
+    }
+
+    @Override
+    public ConsistencyProof consistency(long from, long to) throws IOException {
+        return db.consistency(from, to);
+    }
+
+    @Override
+    public List<LedgerKey> keys() throws IOException {
+        return db.keys();
+    }
+
+    @Override
+    public Receipt receipt(EntryKey entry) throws IOException {
+        Receipt receipt;
+        try {
+            if (signsFirst && !isCovered(entry)) {
+                db.checkpoint();
+            }
+            receipt = db.receipt(entry.sequence());
+        } catch (IllegalArgumentException e) {
+            throw new StoreException(ErrorCode.NOT_FOUND, String.valueOf(e.getMessage()));
+        }
+        if (!entry.isAnsweredBy(receipt)) {
+            throw new StoreException(ErrorCode.NOT_FOUND, entry + " belongs to another key");
+        }
+        return receipt;
+    }
+
+    /** Whether a signed checkpoint covers an entry, so that its receipt needs no new one. */
+    public boolean isCovered(EntryKey entry) throws IOException {
+        Checkpoint signed = db.newestCheckpoint();
+        return signed != null
+                && signed.treeSize() > db.blockOf(entry.sequence()).height();
+    }
+}

@@ -1,0 +1,39 @@
+package io.blockdb.service;
+
+import io.blockdb.base.TableName;
+import io.blockdb.db.BackupOptions;
+import io.blockdb.db.BackupReport;
+import io.blockdb.db.CopyProgress;
+import io.blockdb.db.KeyRotation;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an administrator does with a database: in this process, or behind a server. {@link ErrorCode} classifies what the
+ * methods throw.
+ *
+ * <p>Threading: any thread. Calls block.
+ */
+public interface Maintenance {
+    /**
+     * Erases the value of one entry, and returns when its bytes are gone from the ledger.
+     *
+     * @param author who erases it; a server records its caller instead
+     * @param patience how long to wait for the members of a cluster; null for the server's default
+     */
+    ErasedValue erase(
+            TableName table, byte[] key, long sequence, String reason, String author, @Nullable Duration patience)
+            throws IOException;
+
+    /**
+     * Changes the key that signs.
+     *
+     * @param lost whether no key can sign any more, so that nothing proves the new one
+     */
+    KeyRotation rotateKey(boolean lost) throws IOException;
+
+    /** Copies the database to a directory of its own machine. A server takes only a name in its {@code backup_dir}. */
+    BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException;
+}

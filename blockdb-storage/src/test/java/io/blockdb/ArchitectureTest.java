@@ -48,8 +48,19 @@ class ArchitectureTest extends ModuleRules {
 
     /** The packages in {@code db}: each may use those before it, and the value types of {@code db} itself. */
     private static final List<String> PARTS_OF_DB = List.of(
-            "format", "find", "index", "rules", "signing", "audit", "copies", "state", "open", "proved", "search",
-            "commit");
+            "format",
+            "find",
+            "index",
+            "rules",
+            "signing",
+            "audit",
+            "copies",
+            "state",
+            "open",
+            "proved",
+            "search",
+            "commit",
+            "assembly");
 
     /** For each package, the third-party packages that it may use. */
     private static final Map<String, List<String>> THIRD_PARTIES = Map.ofEntries(
@@ -142,7 +153,7 @@ class ArchitectureTest extends ModuleRules {
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.index.WriteStallController")
                 .and()
-                .doNotHaveFullyQualifiedName("io.blockdb.db.BlockDb")
+                .doNotHaveFullyQualifiedName("io.blockdb.db.assembly.Components")
                 .and()
                 .doNotHaveFullyQualifiedName("io.blockdb.db.index.RetriedTask")
                 .and()

@@ -4,34 +4,13 @@ import io.blockdb.base.CorruptionException;
 import io.blockdb.base.Hash;
 import io.blockdb.base.Internal;
 import io.blockdb.base.TableName;
-import io.blockdb.db.audit.Scrubber;
-import io.blockdb.db.audit.Verifier;
-import io.blockdb.db.commit.BlockAppender;
-import io.blockdb.db.commit.LedgerBootstrap;
-import io.blockdb.db.commit.LocalReplication;
-import io.blockdb.db.commit.OfflineMemberReplication;
+import io.blockdb.db.assembly.Components;
 import io.blockdb.db.commit.RetentionSweeper;
-import io.blockdb.db.commit.WritePath;
-import io.blockdb.db.copies.Backup;
 import io.blockdb.db.copies.ProofExport;
 import io.blockdb.db.format.DataDirectory;
-import io.blockdb.db.index.IndexMaintenance;
-import io.blockdb.db.index.LsmIndex;
 import io.blockdb.db.open.DatabaseOpener;
-import io.blockdb.db.proved.TableProvers;
 import io.blockdb.db.search.FieldIndexVerifier;
-import io.blockdb.db.search.FieldIndexes;
-import io.blockdb.db.search.UniqueLookup;
-import io.blockdb.db.signing.SigningService;
-import io.blockdb.db.signing.SystemTableWriter;
-import io.blockdb.db.state.BlockInfoCache;
-import io.blockdb.db.state.ErasureOperations;
-import io.blockdb.db.state.LedgerState;
 import io.blockdb.db.state.ReadView;
-import io.blockdb.db.state.ReadViewFactory;
-import io.blockdb.db.state.StatsReader;
-import io.blockdb.io.Environment;
-import io.blockdb.io.FileSystem;
 import io.blockdb.proof.Checkpoint;
 import io.blockdb.proof.ConsistencyProof;
 import io.blockdb.proof.Receipt;
@@ -44,7 +23,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -78,65 +56,20 @@ import org.jspecify.annotations.Nullable;
  * Others can open it read-only meanwhile, and follow the writer with {@link #refresh}.
  */
 public final class BlockDb implements AutoCloseable {
-    private final DataDirectory directory;
-    private final Options options;
-    private final Environment.Clock clock;
+    private final Components parts;
     private final Engine engine;
-    private final LedgerState state;
-    private final BlockAppender appender;
-    private final @Nullable IndexMaintenance maintenance;
-    private final WritePath writePath;
-    private final Scrubber scrubber;
-    private final SigningService signing;
-    private final ErasureOperations erasing;
-    private final RetentionSweeper sweeper;
-    private final StatsReader figures;
-    private final BlockInfoCache blocks;
-    private final ReadViewFactory views;
     private final Transactions transactions;
     private final ShardLedger shard;
-    private final FieldIndexes fieldIndexes;
-    private final TableProvers provers;
-    private final List<String> recoveryNotes;
+    private final RetentionSweeper sweeper;
     private final AtomicBoolean closed = new AtomicBoolean();
 
-    private BlockDb(
-            DataDirectory directory,
-            Options options,
-            DatabaseOpener.OpenResult opened,
-            Function<BlockAppender, @Nullable Replication> replicating) {
-        this.directory = directory;
-        this.options = options;
-        this.clock = options.environment().clock();
-        this.state = opened.state();
-        this.maintenance = opened.maintenance();
-        this.recoveryNotes = List.copyOf(opened.notes());
-        this.fieldIndexes = new FieldIndexes(directory, options, state);
-        this.appender = new BlockAppender(state, new UniqueLookup(state, fieldIndexes));
-        this.engine = new Engine(state, appender);
-        Replication replication = replicating.apply(appender);
-        this.writePath = new WritePath(state, fieldIndexes, options, replication);
-        this.scrubber = new Scrubber(directory, options, state);
-        SystemTableWriter own = operations -> writePath.system(operations, "");
-        this.signing = new SigningService(directory, options, state, own, replication);
-        this.provers = new TableProvers(directory, options, state, signing, own, replication);
-        this.blocks = new BlockInfoCache(state);
-        this.views = new ReadViewFactory(state, clock, blocks);
-        this.transactions = new Transactions(this::present, state.catalog(), writePath, state.timings());
-        this.shard = new ShardLedger(state, views, writePath);
-        this.erasing =
-                new ErasureOperations(state, directory, options.environment().fileSystem());
-        fieldIndexes.begin();
-        this.figures = new StatsReader(directory, options, state, maintenance, recoveryNotes);
-        this.sweeper = new RetentionSweeper(
-                state,
-                views,
-                blocks,
-                clock,
-                (due, reason, progress) -> erasing.await(shard.sweep(due, reason, progress)));
-        if (replication != null && options.backgroundErasure() && !options.readOnly()) {
-            sweeper.start(replication);
-        }
+    private BlockDb(Components parts) {
+        this.parts = parts;
+        this.engine = new Engine(parts.state, parts.appender);
+        this.transactions =
+                new Transactions(this::present, parts.state.catalog(), parts.writePath, parts.state.timings());
+        this.shard = new ShardLedger(parts.state, parts.views, parts.writePath);
+        this.sweeper = parts.startSweeper(shard::sweep);
     }
 
     /**
@@ -153,21 +86,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException if a file cannot be read or written
      */
     public static BlockDb open(Path directory, Options options) throws IOException {
-        OfflineMemberReplication member = !options.readOnly()
-                        && DataDirectory.belongsToMember(options.environment().fileSystem(), directory)
-                ? new OfflineMemberReplication(directory)
-                : null;
-        BlockDb database =
-                open(directory, options, appender -> member != null ? member : new LocalReplication(appender, options));
-        if (database.state.head() == null && !options.readOnly()) {
-            if (member != null) {
-                try (database) {
-                    throw member.refusal();
-                }
-            }
-            new LedgerBootstrap(database.directory, options, database.appender).runOrClose(database::close);
-        }
-        return database;
+        return new BlockDb(Components.openAlone(directory, options, BlockDb::recover));
     }
 
     /**
@@ -183,7 +102,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException as {@link #open}
      */
     public static BlockDb openMember(Path directory, Options options, Replication replication) throws IOException {
-        return open(directory, options, appender -> replication);
+        return new BlockDb(Components.open(directory, options, BlockDb::recover, appender -> replication));
     }
 
     /**
@@ -193,39 +112,17 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException as {@link #open}
      */
     public static BlockDb openMember(Path directory, Options options) throws IOException {
-        return open(directory, options, appender -> null);
+        return new BlockDb(Components.open(directory, options, BlockDb::recover, appender -> null));
     }
 
-    private static BlockDb open(
-            Path directory, Options options, Function<BlockAppender, @Nullable Replication> replication)
-            throws IOException {
-        FileSystem files = options.environment().fileSystem();
-        DataDirectory data = options.readOnly()
-                ? DataDirectory.openBesideWriter(files, directory)
-                : DataDirectory.open(files, directory, false, options.createIfMissing());
-        try {
-            DatabaseOpener.OpenResult opened = opener(data, options).open();
-            BlockDb database = new BlockDb(data, options, opened, replication);
-            database.scrubber.start();
-            database.provers.begin();
-            return database;
-        } catch (IOException | RuntimeException | Error e) {
-            data.closeAfter(e);
-            throw e;
-        }
-    }
-
-    private static DatabaseOpener opener(DataDirectory directory, Options options) {
+    private static DatabaseOpener.OpenResult recover(DataDirectory directory, Options options) throws IOException {
         Resources resources = options.resources();
         return new DatabaseOpener(
-                directory,
-                options,
-                resources == null ? null : resources.shared(),
-                () -> OpeningCancelledException.throwIf(options.openingCancelled()));
-    }
-
-    private static LedgerState openToVerify(DataDirectory directory, Options options) throws IOException {
-        return opener(directory, options.withReadOnly(true)).open().state();
+                        directory,
+                        options,
+                        resources == null ? null : resources.shared(),
+                        () -> OpeningCancelledException.throwIf(options.openingCancelled()))
+                .open();
     }
 
     // ---- Writing
@@ -239,7 +136,7 @@ public final class BlockDb implements AutoCloseable {
     public Commit put(TableName table, byte[] key, byte[] value) throws IOException {
         checkOpen();
         transactions.awaitUnlocked(List.of(new Operation.Put(table, key, value, 0)));
-        return writePath.put(table, key, value);
+        return parts.writePath.put(table, key, value);
     }
 
     /**
@@ -268,7 +165,7 @@ public final class BlockDb implements AutoCloseable {
     public Commit write(WriteBatch batch) throws IOException {
         checkOpen();
         transactions.awaitUnlocked(batch.operations());
-        return writePath.write(batch);
+        return parts.writePath.write(batch);
     }
 
     /**
@@ -312,7 +209,10 @@ public final class BlockDb implements AutoCloseable {
      * epoch. The lifetime starts at the clock's time or at the newest block's, whichever is later.
      */
     public long expiryAfter(Duration lifetime) {
-        return Math.max(clock.micros(), state.published().timestamp()) + lifetime.toNanos() / 1_000;
+        return Math.max(
+                        parts.options.environment().clock().micros(),
+                        parts.state.published().timestamp())
+                + lifetime.toNanos() / 1_000;
     }
 
     /**
@@ -343,8 +243,7 @@ public final class BlockDb implements AutoCloseable {
 
     /** As {@link #createTable(TableName, TablePolicy, boolean)}, and records the author. */
     public Commit createTable(TableName table, TablePolicy policy, boolean erasable, String author) throws IOException {
-        checkOpen();
-        return writePath.system(List.of(new Operation.CreateTable(table, policy, erasable)), author);
+        return ifOpen().writePath.system(List.of(new Operation.CreateTable(table, policy, erasable)), author);
     }
 
     /**
@@ -358,8 +257,7 @@ public final class BlockDb implements AutoCloseable {
 
     /** As {@link #alterTable(TableName, boolean)}, and records the author. */
     public Commit alterTable(TableName table, boolean erasable, String author) throws IOException {
-        checkOpen();
-        return writePath.system(List.of(new Operation.AlterTable(table, erasable)), author);
+        return ifOpen().writePath.system(List.of(new Operation.AlterTable(table, erasable)), author);
     }
 
     /**
@@ -372,8 +270,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws RefusedException if the index exists with other fields, or the table does not exist
      */
     public Commit createIndex(TableName table, String name, String fields, String author) throws IOException {
-        checkOpen();
-        return writePath.define(List.of(new Operation.CreateIndex(table, name, fields, false)), author);
+        return ifOpen().writePath.define(List.of(new Operation.CreateIndex(table, name, fields, false)), author);
     }
 
     /**
@@ -383,8 +280,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws RefusedException also if the table was ever written to
      */
     public Commit createUniqueIndex(TableName table, String name, String fields, String author) throws IOException {
-        checkOpen();
-        return writePath.define(List.of(new Operation.CreateIndex(table, name, fields, true)), author);
+        return ifOpen().writePath.define(List.of(new Operation.CreateIndex(table, name, fields, true)), author);
     }
 
     /**
@@ -393,14 +289,12 @@ public final class BlockDb implements AutoCloseable {
      * @throws RefusedException if there is no such index
      */
     public Commit deleteIndex(TableName table, String name, String author) throws IOException {
-        checkOpen();
-        return writePath.system(List.of(new Operation.DeleteIndex(table, name)), author);
+        return ifOpen().writePath.system(List.of(new Operation.DeleteIndex(table, name)), author);
     }
 
     /** The declared indexes, sorted by table and name, and how far each is built. */
     public List<IndexInfo> indexes() throws IOException {
-        checkOpen();
-        return fieldIndexes.list();
+        return ifOpen().fieldIndexes.list();
     }
 
     /**
@@ -409,13 +303,12 @@ public final class BlockDb implements AutoCloseable {
      * @param progress receives the number of entries that an index has passed, and how many there are
      */
     public void buildIndexes(CopyProgress progress) throws IOException {
-        checkOpen();
-        fieldIndexes.build(progress);
+        ifOpen().fieldIndexes.build(progress);
     }
 
     /** The principals that may use the database over a network, and their credentials. */
     public Principals principals() {
-        return new Principals(this::view, state, writePath, options.environment());
+        return new Principals(this::view, parts.state, parts.writePath, parts.options.environment());
     }
 
     // ---- Erasing
@@ -423,7 +316,7 @@ public final class BlockDb implements AutoCloseable {
     /** The retention rules and legal holds, which decide what may be erased, and when. */
     public Retention retention() {
         checkOpen();
-        return new Retention(this::view, writePath, sweeper);
+        return new Retention(this::view, parts.writePath, sweeper);
     }
 
     /**
@@ -440,8 +333,7 @@ public final class BlockDb implements AutoCloseable {
      *     if a {@link #retention} rule or a hold protects it
      */
     public Commit erase(TableName table, byte[] key, long sequence, String reason, String author) throws IOException {
-        checkOpen();
-        return erasing.erase(this::view, table, key, sequence, some -> shard.erase(some, reason, author));
+        return ifOpen().erasures.erase(this::view, table, key, sequence, some -> shard.erase(some, reason, author));
     }
 
     /**
@@ -452,8 +344,7 @@ public final class BlockDb implements AutoCloseable {
      *     is opened again
      */
     public void awaitErased(Commit erasure) throws IOException {
-        checkOpen();
-        erasing.await(erasure);
+        ifOpen().erasures.await(erasure);
     }
 
     /**
@@ -462,21 +353,19 @@ public final class BlockDb implements AutoCloseable {
      * @param pendingOnly whether to list only erasures whose value may still be on the disk
      */
     public void erasures(boolean pendingOnly, Erasure.Visitor visitor) throws IOException {
-        erasing.list(view(), pendingOnly, visitor);
+        parts.erasures.list(view(), pendingOnly, visitor);
     }
 
     /** Where copies of an entry's value may remain after the value is erased. The entry must be in the ledger. */
     public ErasureCopies copiesOf(long sequence) throws IOException {
-        checkOpen();
-        return erasing.copiesOf(shard.firstCopyOf(sequence));
+        return ifOpen().erasures.copiesOf(shard.firstCopyOf(sequence));
     }
 
     /**
      * Deletes the files of {@link ErasureCopies#quarantined} for good and returns their paths. Backups are not touched.
      */
     public List<Path> purgeQuarantine() throws IOException {
-        checkOpen();
-        return erasing.purgeQuarantine();
+        return ifOpen().erasures.purgeQuarantine();
     }
 
     // ---- Reading
@@ -525,8 +414,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws CorruptionException if the ledger is damaged after the newest block known here
      */
     public boolean refresh() throws IOException {
-        checkOpen();
-        return state.refresh();
+        return ifOpen().state.refresh();
     }
 
     /**
@@ -534,7 +422,7 @@ public final class BlockDb implements AutoCloseable {
      * none, if it is unknown, or if this database is open for writing itself.
      */
     public @Nullable String writer() {
-        return options.readOnly() ? directory.writer() : null;
+        return parts.options.readOnly() ? parts.directory.writer() : null;
     }
 
     /** A snapshot of the database as it is now. */
@@ -550,8 +438,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException if there is no such block
      */
     public Snapshot snapshotAt(long height) throws IOException {
-        checkOpen();
-        return new Snapshot(views.at(height), fieldIndexes);
+        return new Snapshot(ifOpen().views.at(height), parts.fieldIndexes);
     }
 
     /**
@@ -562,8 +449,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException if the time is in the future, or before the first block
      */
     public Snapshot snapshotAtTime(long micros) throws IOException {
-        checkOpen();
-        return new Snapshot(views.atTime(micros), fieldIndexes);
+        return new Snapshot(ifOpen().views.atTime(micros), parts.fieldIndexes);
     }
 
     /**
@@ -573,17 +459,15 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException if the ledger has fewer entries
      */
     public Snapshot snapshotAtSequence(long entries) throws IOException {
-        checkOpen();
-        return new Snapshot(views.atSequence(entries), fieldIndexes);
+        return new Snapshot(ifOpen().views.atSequence(entries), parts.fieldIndexes);
     }
 
     private Snapshot present() {
-        return new Snapshot(views.present(), fieldIndexes);
+        return new Snapshot(parts.views.present(), parts.fieldIndexes);
     }
 
     private ReadView view() {
-        checkOpen();
-        return views.now();
+        return ifOpen().views.now();
     }
 
     /**
@@ -592,8 +476,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException if there is no such block
      */
     public BlockInfo block(long height) throws IOException {
-        checkOpen();
-        return blocks.at(height);
+        return ifOpen().blocks.at(height);
     }
 
     /**
@@ -602,8 +485,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException if there is no such entry
      */
     public BlockInfo blockOf(long sequence) throws IOException {
-        checkOpen();
-        return blocks.of(sequence);
+        return ifOpen().blocks.of(sequence);
     }
 
     /**
@@ -613,8 +495,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException if there is no such entry
      */
     public String authorOf(long sequence) throws IOException {
-        checkOpen();
-        return blocks.author(sequence);
+        return ifOpen().blocks.author(sequence);
     }
 
     /** All tables that were created or have entries, and {@code default}, sorted by name. */
@@ -631,7 +512,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public LedgerEntries ledgerEntries(long end) throws IOException {
         checkOpen();
-        return LedgerEntries.of(state, end, clock);
+        return LedgerEntries.of(parts.state, end, parts.options.environment().clock());
     }
 
     /** The deterministic core, for callers that apply their own proposals. */
@@ -641,13 +522,12 @@ public final class BlockDb implements AutoCloseable {
 
     /** Sizes, counts and heights. Reads at most a few MB of the ledger. */
     public Stats stats() throws IOException {
-        checkOpen();
-        return figures.read(scrubber.state(), signing.newestSize(), signing.problem());
+        return ifOpen().stats();
     }
 
     /** What was found and done when the database was opened, one sentence each. Empty after a clean close. */
     public List<String> recoveryNotes() {
-        return recoveryNotes;
+        return parts.recoveryNotes;
     }
 
     // ---- Signing and proving
@@ -663,8 +543,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws CorruptionException if a block to be signed is damaged
      */
     public Checkpoint checkpoint() throws IOException {
-        checkOpen();
-        return signing.checkpoint();
+        return ifOpen().signing.checkpoint();
     }
 
     /**
@@ -673,8 +552,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws CannotSignException if the newest checkpoint is unknown, or belongs to another history than this ledger
      */
     public @Nullable Checkpoint newestCheckpoint() throws IOException {
-        checkOpen();
-        return signing.newest();
+        return ifOpen().signing.newest();
     }
 
     /** The receipt of a key of table {@code default}. As {@link #receipt(TableName, byte[])}. */
@@ -688,7 +566,7 @@ public final class BlockDb implements AutoCloseable {
      */
     public @Nullable Receipt receipt(TableName table, byte[] key) throws IOException {
         long sequence = view().newestSequence(table, key);
-        return sequence < 0 ? null : signing.receipt(sequence);
+        return sequence < 0 ? null : parts.signing.receipt(sequence);
     }
 
     /**
@@ -701,14 +579,12 @@ public final class BlockDb implements AutoCloseable {
      * @throws CannotSignException if no checkpoint can be signed, for example because the database is open read-only
      */
     public Receipt receipt(long sequence) throws IOException {
-        checkOpen();
-        return signing.receipt(sequence);
+        return ifOpen().signing.receipt(sequence);
     }
 
     /** As {@link #receipt(long)}, under a given checkpoint of this ledger that covers the entry. */
     public Receipt receipt(long sequence, Checkpoint covering) throws IOException {
-        checkOpen();
-        return signing.receipt(sequence, covering);
+        return ifOpen().signing.receipt(sequence, covering);
     }
 
     /**
@@ -717,20 +593,17 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException unless 0 &lt;= from &lt;= to, and the ledger has at least {@code to} blocks
      */
     public ConsistencyProof consistency(long from, long to) throws IOException {
-        checkOpen();
-        return signing.consistency(from, to);
+        return ifOpen().signing.consistency(from, to);
     }
 
     /** Proofs that a revision is the newest, that a key is absent, or that a list is complete. */
     public ProvedTables provedTables() {
-        checkOpen();
-        return new ProvedTables(provers, writePath);
+        return new ProvedTables(ifOpen().provers, parts.writePath);
     }
 
     /** All signing keys of this ledger, active and retired, oldest first. */
     public List<LedgerKey> keys() throws IOException {
-        checkOpen();
-        return signing.keys();
+        return ifOpen().signing.keys();
     }
 
     /**
@@ -742,8 +615,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws CannotSignException if the old key cannot sign, or the signer has no new one; nothing was changed
      */
     public KeyRotation rotateKey() throws IOException {
-        checkOpen();
-        return signing.rotate(false);
+        return ifOpen().signing.rotate(false);
     }
 
     /**
@@ -753,8 +625,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException if a key can still sign; use {@link #rotateKey}
      */
     public KeyRotation replaceLostKey() throws IOException {
-        checkOpen();
-        return signing.rotate(true);
+        return ifOpen().signing.rotate(true);
     }
 
     /**
@@ -764,8 +635,7 @@ public final class BlockDb implements AutoCloseable {
      * @return height of that block; -1 if this member can sign
      */
     public long addNodeKey() throws IOException {
-        checkOpen();
-        return signing.addNodeKey();
+        return ifOpen().signing.addNodeKey();
     }
 
     /**
@@ -774,8 +644,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws CannotSignException if it is not of this ledger, or covers blocks that this database does not have yet
      */
     public void acceptCheckpoint(Checkpoint signed) throws IOException {
-        checkOpen();
-        signing.accept(signed);
+        ifOpen().signing.accept(signed);
     }
 
     /**
@@ -785,8 +654,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws CannotSignException if this database has other blocks, or cannot sign
      */
     public Checkpoint cosign(Checkpoint signed) throws IOException {
-        checkOpen();
-        return provers.cosign(signed);
+        return ifOpen().provers.cosign(signed);
     }
 
     /**
@@ -796,8 +664,7 @@ public final class BlockDb implements AutoCloseable {
      */
     @Internal
     public Checkpoint seal(Checkpoint tree, Hash contents) throws IOException {
-        checkOpen();
-        return signing.seal(tree, contents);
+        return ifOpen().signing.seal(tree, contents);
     }
 
     // ---- Verifying
@@ -816,11 +683,7 @@ public final class BlockDb implements AutoCloseable {
      * @throws IllegalArgumentException if the scope begins after the newest block
      */
     public VerifyReport verify(VerifyScope scope, VerifyProgress progress) throws IOException {
-        checkOpen();
-        VerifyReport report = Verifier.open(
-                        directory, options, state, BlockDb::openToVerify, scope, progress, System::nanoTime)
-                .runWhile(this::checkOpen);
-        return new FieldIndexVerifier(directory, state, fieldIndexes, options).addTo(report, scope);
+        return ifOpen().verify(BlockDb::recover, scope, progress, this::checkOpen);
     }
 
     /**
@@ -838,7 +701,8 @@ public final class BlockDb implements AutoCloseable {
      */
     public static VerifyReport verify(Path directory, Options options, VerifyScope scope, VerifyProgress progress)
             throws IOException {
-        return FieldIndexVerifier.verifyClosed(directory, options, BlockDb::openToVerify, scope, progress);
+        Components.Recovery recovery = BlockDb::recover;
+        return FieldIndexVerifier.verifyClosed(directory, options, recovery::readOnly, scope, progress);
     }
 
     // ---- Copies
@@ -855,24 +719,12 @@ public final class BlockDb implements AutoCloseable {
      * @throws IOException if a file cannot be read or written; the next call continues
      */
     public BackupReport backup(Path directory, BackupOptions how, CopyProgress progress) throws IOException {
-        checkOpen();
-        if (!options.readOnly()) {
-            return copyTo(directory, how, progress);
-        }
-        // What another process has written must be in the backup, but this reader must not move on without a refresh.
-        try (BlockDb present = open(this.directory.root(), options)) {
-            return present.copyTo(directory, how, progress);
-        }
+        return ifOpen().backup(BlockDb::recover, directory, how, progress);
     }
 
     /** What a member of a cluster with shards needs for a backup of all of them. */
     public ShardBackups shardBackups() {
-        checkOpen();
-        return new ShardBackups(directory.root(), options, state, signing);
-    }
-
-    private BackupReport copyTo(Path target, BackupOptions how, CopyProgress progress) throws IOException {
-        return new Backup(directory, options, state, how, progress).run(target, signing::checkpoint, signing::newest);
+        return new ShardBackups(ifOpen().directory.root(), parts.options, parts.state, parts.signing);
     }
 
     /**
@@ -885,11 +737,15 @@ public final class BlockDb implements AutoCloseable {
      * @return the number of entries written
      */
     public long exportProofs(Checkpoint checkpoint, OutputStream out, CopyProgress progress) throws IOException {
-        checkOpen();
-        return new ProofExport(state, out, progress).run(checkpoint, keys());
+        return new ProofExport(ifOpen().state, out, progress).run(checkpoint, keys());
     }
 
     // ---- Closing
+
+    private Components ifOpen() {
+        checkOpen();
+        return parts;
+    }
 
     private void checkOpen() {
         if (closed.get()) {
@@ -905,27 +761,9 @@ public final class BlockDb implements AutoCloseable {
      */
     @Override
     public void close() throws IOException {
-        if (!closed.compareAndSet(false, true)) {
-            return;
-        }
-        sweeper.close();
-        scrubber.close();
-        provers.close();
-        signing.stop();
-        writePath.close();
-        LsmIndex index = state.index();
-        try (directory;
-                index) {
-            try {
-                signing.signAtClose();
-                if (maintenance != null) {
-                    maintenance.close(state.hasFailed());
-                }
-            } finally {
-                // The maintenance removes erased values from the indexes until it ends.
-                fieldIndexes.close();
-                state.ledger().close();
-            }
+        if (closed.compareAndSet(false, true)) {
+            sweeper.close();
+            parts.close();
         }
     }
 }

@@ -177,7 +177,7 @@ class RemoteTest {
 
     @Test
     void unsafeRequestsAreNotRepeated() {
-        server.json(404, "{'error':'NotFound','message':'no layout of shards'}");
+        server.problem(404, "NotFound", "no layout of shards", "");
         server.broken().json(200, "{'success':true,'vkey':'x','retired':[]}");
         Result result = cli.run("key", "rotate");
         assertEquals(3, result.exit());

@@ -115,14 +115,15 @@ final class ScriptedServer implements AutoCloseable {
 
     /** Answers the next request with a problem, which may have more fields. */
     ScriptedServer problem(int status, String error, String message, String more) {
-        String body = "{'title':'%s','status':%s,'success':false,'error':'%s','message':'%s'%s}"
+        String body = "{'type':'urn:blockdb:problem:%s','status':%s,'success':false,'error':'%s','message':'%s'%s}"
                 .formatted(error, status, error, message, more);
         return then(exchange -> send(exchange, status, "application/problem+json", body.replace('\'', '"')));
     }
 
     /** Answers the next request with a problem that says when to retry. */
     ScriptedServer busy(int status, String error, String message) {
-        String body = "{\"error\":\"" + error + "\",\"message\":\"" + message + "\"}";
+        String body = "{\"type\":\"urn:blockdb:problem:" + error + "\",\"status\":" + status + ",\"error\":\"" + error
+                + "\",\"message\":\"" + message + "\"}";
         return then(exchange -> {
             exchange.getResponseHeaders().set("Retry-After", "0");
             send(exchange, status, "application/problem+json", body);

@@ -59,8 +59,8 @@ final class Front implements AutoCloseable {
         static Reply problem(int status, String name, String more) {
             return json(
                     status,
-                    "{\"success\":false,\"status\":" + status + ",\"error\":\"" + name + "\",\"message\":\"told so\""
-                            + more + "}");
+                    "{\"type\":\"urn:blockdb:problem:" + name + "\",\"status\":" + status + ",\"error\":\"" + name
+                            + "\",\"message\":\"told so\"" + more + "}");
         }
 
         Reply with(String header, String value) {

@@ -221,6 +221,32 @@ class RetryTest {
     }
 
     @Test
+    void onlyBlockDbCanSayThatNothingWasWritten() throws Exception {
+        for (int status : new int[] {400, 401, 403, 404, 408, 409, 413, 429, 499, 501, 503, 507, 520}) {
+            for (Reply foreign : List.of(
+                    new Reply(status, "<html>".getBytes(StandardCharsets.UTF_8), "text/html", java.util.Map.of()),
+                    Reply.json(status, "{\"error\":\"Forbidden\",\"message\":\"by a gateway\"}"),
+                    Reply.json(status, Reply.problem(422, "InvalidRequest", "").text()))) {
+                if (front == null) {
+                    answering(foreign);
+                    client.close();
+                    client = builder(front.url()).retryFor(Duration.ZERO).build();
+                }
+                front.doing((request, self) -> foreign);
+                assertThrows(OutcomeUnknownException.class, () -> client.put(Key.of("k"), "v"), foreign.text());
+            }
+        }
+        front.doing((request, self) -> Reply.problem(404, "NotFound", ",\"reason\":\"NO_SUCH_PATH\""));
+        assertThrows(RefusedException.class, () -> client.put(Key.of("k"), "v"));
+    }
+
+    @Test
+    void aWriteIsRepeatedAfterTheFailureOfAProxy() throws Exception {
+        answering(new Reply(520, new byte[0], "text/html", java.util.Map.of()), committed());
+        assertEquals(7, client.put(Key.of("k"), "v").sequence());
+    }
+
+    @Test
     void aRefusalUnderAKeyDecidesAlsoWhatWasSentBefore() throws Exception {
         answering(CUT, Reply.problem(404, "NotFound", ""));
         assertEquals(

@@ -85,7 +85,8 @@ class WatchTest {
 
     private static Connection problem(int status, String name) {
         return exchange -> {
-            byte[] body = ("{\"success\":false,\"error\":\"" + name + "\",\"message\":\"told so\"}")
+            byte[] body = ("{\"type\":\"urn:blockdb:problem:" + name + "\",\"status\":" + status + ",\"error\":\""
+                            + name + "\",\"message\":\"told so\"}")
                     .getBytes(StandardCharsets.UTF_8);
             exchange.sendResponseHeaders(status, body.length);
             exchange.getResponseBody().write(body);

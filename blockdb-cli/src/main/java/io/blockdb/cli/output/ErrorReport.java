@@ -135,7 +135,10 @@ public record ErrorReport(int code, String message, boolean bare) {
         if (thrown instanceof CallException call && call.problem() != null) {
             String token =
                     call.code() == ErrorCode.UNAUTHORIZED ? "; give a token with --token-file or BLOCKDB_TOKEN" : "";
-            return message + (call.problem().ours() ? token : ": check --url");
+            String foreign = call.isInDoubt()
+                    ? ". It is not known whether the request was carried out: a proxy may have passed it on"
+                    : "";
+            return message + (call.problem().ours() ? token : ": check --url" + foreign);
         }
         if (thrown instanceof FileNotFoundException) {
             return "cannot open " + message;

@@ -31,6 +31,10 @@ public record ApiProblem(
         @Nullable Duration retryAfter) {
     private static final int EXCERPT_LENGTH = 200;
     private static final String ABORTED = "aborted";
+    private static final String NO_SUCH_PATH = "NO_SUCH_PATH";
+
+    /** Begins the type of each refusal of BlockDB. Gateways send JSON with an error and a message too. */
+    private static final String OUR_TYPE = "urn:blockdb:problem:";
 
     /** The refusal of a request in a transaction that was aborted. */
     static ApiProblem aborted(String why) {
@@ -47,13 +51,18 @@ public record ApiProblem(
     public static ApiProblem of(ApiResponse response) {
         try {
             ResponseFields fields = response.fields();
-            // An unknown route usually means a wrong path in the server's address, and never that a key is absent.
-            if (response.status() < 400 || !response.isJson() || "NO_SUCH_PATH".equals(fields.textOrNull("reason"))) {
-                return foreign(response);
+            if (!response.isJson()
+                    || response.status() < 400
+                    || response.status() != fields.number("status")
+                    || !fields.text("type").equals(OUR_TYPE + fields.text("error"))) {
+                return foreign(response, null);
             }
-            return of(response.status(), fields, response.retryAfter());
+            // An unknown route usually means a wrong path in the server's address, and never that a key is absent.
+            return NO_SUCH_PATH.equals(fields.textOrNull("reason"))
+                    ? foreign(response, NO_SUCH_PATH)
+                    : of(response.status(), fields, response.retryAfter());
         } catch (IOException e) {
-            return foreign(response);
+            return foreign(response, null);
         }
     }
 
@@ -85,14 +94,24 @@ public record ApiProblem(
     }
 
     /** The message has the beginning of the body in one line, without control characters. */
-    private static ApiProblem foreign(ApiResponse response) {
+    private static ApiProblem foreign(ApiResponse response, @Nullable String reason) {
         byte[] body = response.body();
         String text = new String(body, 0, Math.min(body.length, EXCERPT_LENGTH), StandardCharsets.UTF_8)
                 .replaceAll("[\\p{Cntrl}\\s]+", " ")
                 .strip();
         String message = "not an answer from BlockDB: " + (text.isEmpty() ? "(empty)" : text);
         return new ApiProblem(
-                response.status(), false, "HTTP", message, List.of(), -1, null, -1, null, response.retryAfter());
+                response.status(), false, "HTTP", message, List.of(), -1, reason, -1, null, response.retryAfter());
+    }
+
+    /** Whether a BlockDB server has answered that it has no such route. It may be of an older release. */
+    public boolean isUnknownRoute() {
+        return NO_SUCH_PATH.equals(reason);
+    }
+
+    /** Whether the request was certainly not carried out. A proxy may have passed it on, whatever its status says. */
+    boolean isCertain() {
+        return isUnknownRoute() || (ours && (status < 500 || status == 503 || status == 507));
     }
 
     /** The kind of the failure. */
@@ -119,7 +138,11 @@ public record ApiProblem(
 
     /** Whether the server, or a proxy before it, cannot answer now but may soon. */
     public boolean isTransient() {
-        return status == 408 || status == 429 || (status >= 502 && status <= 504) || isTransactionBusy();
+        return status == 408
+                || status == 429
+                || (status >= 502 && status <= 504)
+                || (status > 504 && !ours)
+                || isTransactionBusy();
     }
 
     /** Whether the server still works on an earlier request of a transaction. */

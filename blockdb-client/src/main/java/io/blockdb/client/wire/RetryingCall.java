@@ -107,22 +107,28 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
 
     private void refused(CallException refusal, ApiProblem problem) {
         int status = problem.status();
+        boolean arrived = !problem.isCertain();
         if (status < 400) {
             again(refusal, true, true);
-        } else if (status == 401 && !tokenRenewed && token != null && !token.equals(transport.token())) {
+        } else if (status == 401
+                && !tokenRenewed
+                && token != null
+                && !token.equals(transport.token())
+                && isSafe(arrived)) {
+            mayHaveArrived |= arrived;
             tokenRenewed = true;
             run();
-        } else if (status == 503) {
-            // A BlockDB server answers this only if nothing was written. A proxy may not know.
+        } else if (status >= 500 && (problem.isTransient() || (status == 500 && request.writes()))) {
             connection.avoid(server);
-            again(refusal, !problem.ours(), true);
-        } else if (status == 502 || status == 504 || (status == 500 && request.writes())) {
-            connection.avoid(server);
-            again(refusal, true, !request.writes() || !Boolean.FALSE.equals(problem.retrySafe()));
+            again(refusal, arrived, !arrived || !request.writes() || !Boolean.FALSE.equals(problem.retrySafe()));
         } else {
             mayHaveArrived &= !isTheLedgers(problem);
-            again(refusal, false, problem.isTransient());
+            again(refusal, arrived, problem.isTransient());
         }
+    }
+
+    private boolean isSafe(boolean arrived) {
+        return !arrived || request.repeat() != ApiRequest.Idempotency.UNSAFE_WRITE;
     }
 
     /**
@@ -146,8 +152,7 @@ final class RetryingCall<T> implements Runnable, BiConsumer<ApiResponse, Throwab
      */
     private void again(CallException failure, boolean arrived, boolean useful) {
         mayHaveArrived |= arrived;
-        boolean safe = !arrived || request.repeat() != ApiRequest.Idempotency.UNSAFE_WRITE;
-        Duration pause = safe && useful ? retryPolicy.pauseAfter(failure) : null;
+        Duration pause = isSafe(arrived) && useful ? retryPolicy.pauseAfter(failure) : null;
         if (pause == null) {
             result.completeExceptionally(failure.inDoubt(request.writes() && mayHaveArrived));
         } else {

@@ -1,0 +1,114 @@
+package io.blockdb.testing.lies;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.blockdb.testing.Seed;
+import io.blockdb.testing.lies.LieGenerator.Means;
+import io.blockdb.testing.lies.RoundTrip.Reply;
+import io.blockdb.testing.lies.RoundTrip.Request;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** A lie that changed nothing would let every verifier pass. */
+class LieGeneratorTest {
+    private static final Request ASKED = new Request("GET", "/api/v1/get/a?at=5", Map.of(), "");
+    private static final String SIGNED = "\"note\":\"n\\n\\n\u00e2\u0080\u0094 key ";
+
+    private static Reply ok(String body) {
+        return new Reply(200, Map.of(), body);
+    }
+
+    private static List<Lie> liesAbout(Responder honest, Responder fork, int times) throws IOException {
+        try (LyingProxy proxy = new LyingProxy(honest)) {
+            List<RoundTrip> recorded = proxy.answerWith(honest);
+            Responder client = Responder.at(Integer.parseInt(proxy.url().replaceFirst(".*:", "")));
+            for (int i = 0; i < times; i++) {
+                assertEquals(honest.answer(ASKED), client.answer(ASKED));
+            }
+            return LieGenerator.of(
+                    recorded, honest, new Means(Map.of("fork", fork), Map.of("a", List.of("b")), List.of()));
+        }
+    }
+
+    private static void assertTold(List<Lie> lies, String... bodies) throws IOException {
+        List<String> told = new ArrayList<>();
+        for (Lie lie : lies) {
+            told.add(lie.teller().get().answer(ASKED).body());
+        }
+        for (String body : bodies) {
+            assertTrue(told.contains(body.replace('\'', '"')), body);
+        }
+    }
+
+    @Test
+    void fieldsAndRows() throws IOException {
+        assertTold(
+                liesAbout(
+                        request -> ok("{\"v\":\"x,]\",\"rows\":[1,2]}"),
+                        request -> ok("{\"v\":\"y\",\"rows\":[7]}"),
+                        1),
+                "{'rows':[1,2]}",
+                "{'v':null,'rows':[1,2]}",
+                "{'v':null,'rows':null}",
+                "{'v':'y','rows':[1,2]}",
+                "{'v':'x,]','rows':[1,3]}",
+                "{'v':'x,]','rows':[2]}",
+                "{'v':'x,]','rows':[1,1,2]}",
+                "{'v':'x,]','rows':[2,1]}",
+                "{'v':'x,]','rows':[1,2,7]}");
+    }
+
+    @Test
+    void otherQuestions() throws IOException {
+        assertTold(
+                liesAbout(request -> ok(request.target()), request -> ok(""), 1),
+                "/api/v1/get/b?at=5",
+                "/api/v1/get/a?at=4",
+                "/api/v1/get/a");
+    }
+
+    @Test
+    void anotherHistoryWithTrueParts() throws IOException {
+        assertTold(
+                liesAbout(
+                        request -> ok("{\"v\":1,\"hash\":1," + SIGNED + "true\\n\"}"),
+                        request -> ok("{\"v\":8,\"hash\":8," + SIGNED + "false\\n\"}"),
+                        1),
+                "{'v':8,'hash':8," + SIGNED + "false\\n'}",
+                "{'v':1,'hash':1," + SIGNED + "false\\n'}",
+                "{'v':8,'hash':8," + SIGNED + "true\\n'}");
+    }
+
+    @Test
+    void aRepeatedRequestMayGetALieOnlyTheSecondTime() throws IOException {
+        Responder lie = liesAbout(request -> ok("true"), request -> ok("false"), 2).stream()
+                .filter(each -> each.name().endsWith("(from request 2 on): fork answers"))
+                .findAny()
+                .orElseThrow()
+                .teller()
+                .get();
+        assertEquals("true", lie.answer(ASKED).body());
+        assertEquals("false", lie.answer(ASKED).body());
+    }
+
+    @Test
+    void aSmallSampleHasEveryKind() throws IOException {
+        List<Lie> all = liesAbout(
+                request -> ok("{\"rows\":[" + request.target().length() + "]," + SIGNED + "true\\n\"}"),
+                request -> ok("{}"),
+                1);
+        int kinds = Lie.Kind.values().length;
+        assertEquals(
+                kinds,
+                Lie.sample(all, kinds, Seed.random()).stream()
+                        .map(Lie::kind)
+                        .distinct()
+                        .count());
+        assertEquals(
+                all.size(), Lie.sample(all, Integer.MAX_VALUE, Seed.random()).size());
+    }
+}

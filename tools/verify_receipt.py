@@ -402,14 +402,71 @@ class Policy:
         return list(found.values())
 
 
-def openssl_ts(*arguments: str) -> str:
+def ber_values(data: bytes, depth: int = 0) -> Iterator[tuple[int, bytes, bytes]]:
+    """The values of ASN.1 up to the end, or the mark of an end: the tag, the content and all bytes of each."""
+    while data and data[:2] != b"\0\0":
+        require(len(data) >= 2 and depth < 32, "the time stamp is not in BER")
+        body = 2 + max(0, data[1] - 0x80)
+        if data[1] == 0x80:
+            length = sum(len(whole) for _, _, whole in ber_values(data[body:], depth + 1))
+        else:
+            length = int.from_bytes(data[2:body], "big") if body > 2 else data[1]
+        end = body + length + (2 if data[1] == 0x80 else 0)
+        require(end <= len(data), "the time stamp is cut off")
+        yield data[0], data[body : body + length], data[:end]
+        data = data[end:]
+
+
+def ber_contents(data: bytes, *tags: int) -> list[bytes]:
+    """The contents of the first values, which must have these tags."""
+    values = list(ber_values(data))[: len(tags)]
+    require(tuple(tag for tag, _, _ in values) == tags, "the time stamp does not have the form of RFC 3161")
+    return [content for _, content, _ in values]
+
+
+def signed_content(token: bytes, roots: str, *arguments: str) -> bytes:
+    """Has openssl check a token. Its command "ts" would refuse RSA-PSS and attribute certificates."""
+    command = ["openssl", "cms", "-verify", "-binary", "-inform", "DER", "-certfile", roots, "-CAfile", roots]
     try:
-        done = subprocess.run(["openssl", "ts", *arguments], capture_output=True, timeout=60, check=False)
+        # OpenSSL also trusts the system's certificates, unless it finds an empty directory in their place.
+        with tempfile.TemporaryDirectory() as empty:
+            done = subprocess.run(
+                [*command, "-CApath", empty, *arguments],
+                input=token,
+                env={**os.environ, "SSL_CERT_DIR": empty},
+                capture_output=True,
+                timeout=60,
+                check=False,
+            )
     except (OSError, subprocess.TimeoutExpired) as error:
         raise Unreadable(f"a time stamp needs the program openssl: {error}") from None
     reason = done.stderr.decode(errors="replace").strip().rpartition("\n")[2]
     require(done.returncode == 0, f"the time stamp is not valid: {reason}")
-    return done.stdout.decode(errors="replace")
+    return done.stdout
+
+
+def stamped_time(content: bytes, checkpoint: Checkpoint) -> int:
+    """The Unix time in a TSTInfo, which must be about this checkpoint."""
+    (info,) = ber_contents(content, 0x30)
+    version, _, imprint, _, written = ber_contents(info, 0x02, 0x06, 0x30, 0x02, 0x18)
+    require(version == b"\1", "the version of the time stamp is not 1")
+    algorithm, digest = ber_contents(imprint, 0x30, 0x04)
+    require(
+        ber_contents(algorithm, 0x06)[0].hex() == "608648016503040201"
+        and digest == hashlib.sha256(checkpoint.text.encode()).digest(),
+        "the time stamp is of another checkpoint",
+    )
+    for extensions in (content for tag, content, _ in ber_values(info) if tag == 0xA1):
+        for _, extension, _ in ber_values(extensions):
+            critical = any(tag == 0x01 and flag != b"\0" for tag, flag, _ in ber_values(extension))
+            # The statement that a stamp is a qualified one restricts nothing.
+            known = ber_contents(extension, 0x06)[0].hex() == "2b06010505070103"
+            require(known or not critical, "the time stamp has a critical extension that this program does not know")
+    seconds = present(re.fullmatch(rb"(\d{14})(\.\d+)?Z", written), "the time stamp has no time")[1]
+    try:
+        return calendar.timegm(time.strptime(seconds.decode(), "%Y%m%d%H%M%S"))
+    except ValueError:
+        raise Refused("the time stamp has no time") from None
 
 
 def verify_stamp(checkpoint: Checkpoint, roots: str) -> int:
@@ -418,18 +475,12 @@ def verify_stamp(checkpoint: Checkpoint, roots: str) -> int:
         raise Unreadable(f"{roots} has no certificate in PEM")
     responses = checkpoint.lines_of("rfc3161", "00000000")
     require(responses, "the checkpoint has no time stamp")
-    with tempfile.TemporaryDirectory() as directory:
-        path = os.path.join(directory, "stamp.tsr")
-        with open(path, "wb") as file:
-            file.write(responses[0])
-        # -token_out leaves out the status, whose text is not signed.
-        shown = openssl_ts("-reply", "-in", path, "-token_out", "-text")
-        stamp = re.search(r"^Time stamp: (\w{3}) +(\d+) (\d+):(\d+):(\d+)\S* (\d{4}) GMT$", shown, re.MULTILINE)
-        month, day, hour, minute, second, year = present(stamp, "the time stamp has no time").groups()
-        number_of_month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month) // 3 + 1
-        seconds = calendar.timegm((int(year), number_of_month, int(day), int(hour), int(minute), int(second)))
-        digest = hashlib.sha256(checkpoint.text.encode()).hexdigest()
-        openssl_ts("-verify", "-in", path, "-digest", digest, "-CAfile", roots, "-attime", str(seconds))
+    (response,) = ber_contents(responses[0], 0x30)
+    status, _ = ber_contents(response, 0x30, 0x30)
+    require(ber_contents(status, 0x02)[0] in (b"\0", b"\1"), "the authority has refused the time stamp")
+    token = list(ber_values(response))[1][2]
+    seconds = stamped_time(signed_content(token, roots, "-noverify"), checkpoint)
+    signed_content(token, roots, "-purpose", "timestampsign", "-partial_chain", "-attime", str(seconds))
     return seconds
 
 

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class TimeStamp {
     private static final int LENGTH_MAX = 64 << 10;
     private static final String SIGNED_DATA = "2a864886f70d010702";
+    /** A statement that the stamp is a qualified one (ETSI EN 319 422). It restricts nothing. */
+    private static final String QC_STATEMENTS = "2b06010505070103";
+
     private static final Pattern TIME =
             Pattern.compile("(\\d{4})(\\d\\d)(\\d\\d)(\\d\\d)(\\d\\d)(\\d\\d)(?:(\\.\\d{1,9})\\d*)?Z");
 
@@ -38,40 +42,40 @@ public final class TimeStamp {
     private final List<X509Certificate> certificates = new ArrayList<>();
     private final TimeStampSignerInfo signer;
 
-    private TimeStamp(DerValue signedData) throws MalformedException {
-        signedData.next(DerValue.INTEGER);
-        signedData.next(DerValue.SET);
-        DerValue wrapped = signedData.next(DerValue.SEQUENCE);
+    private TimeStamp(BerValue signedData) throws MalformedException {
+        signedData.next(BerValue.INTEGER);
+        signedData.next(BerValue.SET);
+        BerValue wrapped = signedData.next(BerValue.SEQUENCE);
         if (!wrapped.oid().equals(TimeStampSignerInfo.TST_INFO)) {
             throw new MalformedException("its content is not a time stamp");
         }
-        content = wrapped.next(DerValue.FIELD).next(DerValue.OCTETS).content();
-        if (signedData.at(DerValue.FIELD)) {
+        content = wrapped.next(BerValue.FIELD).octets();
+        if (signedData.at(BerValue.FIELD)) {
             readCertificates(signedData.next());
         }
-        signedData.skip(DerValue.FIELD + 1);
-        DerValue signers = signedData.next(DerValue.SET);
-        signer = new TimeStampSignerInfo(signers.next(DerValue.SEQUENCE));
+        signedData.skip(BerValue.FIELD + 1);
+        BerValue signers = signedData.next(BerValue.SET);
+        signer = new TimeStampSignerInfo(signers.next(BerValue.SEQUENCE));
         signers.end();
         signedData.end();
 
-        DerValue info = DerValue.sequence(content);
+        BerValue info = BerValue.sequence(content);
         if (!info.integer().equals(BigInteger.ONE)) {
             throw new MalformedException("its version is not 1");
         }
-        info.next(DerValue.OID);
-        DerValue hashed = info.next(DerValue.SEQUENCE);
-        if (!hashed.next(DerValue.SEQUENCE).oid().equals(TimeStampSignerInfo.SHA_256)) {
+        info.next(BerValue.OID);
+        BerValue hashed = info.next(BerValue.SEQUENCE);
+        if (!hashed.next(BerValue.SEQUENCE).oid().equals(TimeStampSignerInfo.SHA_256)) {
             throw new MalformedException("what it stamps is not a hash of SHA-256");
         }
-        imprint = hashed.next(DerValue.OCTETS).content();
-        info.next(DerValue.INTEGER);
-        time = parseTime(new String(info.next(DerValue.TIME).content(), StandardCharsets.US_ASCII));
-        info.skip(DerValue.SEQUENCE);
-        info.skip(DerValue.BOOLEAN);
-        nonce = info.at(DerValue.INTEGER) ? info.integer() : null;
-        info.skip(DerValue.FIELD);
-        if (info.at(DerValue.FIELD + 1)) {
+        imprint = hashed.octets();
+        info.next(BerValue.INTEGER);
+        time = parseTime(new String(info.next(BerValue.TIME).content(), StandardCharsets.US_ASCII));
+        info.skip(BerValue.SEQUENCE);
+        info.skip(BerValue.BOOLEAN);
+        nonce = info.at(BerValue.INTEGER) ? info.integer() : null;
+        info.skip(BerValue.FIELD);
+        if (info.at(BerValue.FIELD + 1)) {
             refuseCritical(info.next());
         }
         info.end();
@@ -79,16 +83,16 @@ public final class TimeStamp {
 
     /** The request for a stamp of a checkpoint. It asks for the authority's certificate. */
     public static byte[] request(Checkpoint checkpoint, long nonce) {
-        byte[] algorithm = DerValue.encode(
-                DerValue.SEQUENCE,
-                DerValue.encode(DerValue.OID, HexFormat.of().parseHex(TimeStampSignerInfo.SHA_256)),
-                DerValue.encode(DerValue.NULL));
-        return DerValue.encode(
-                DerValue.SEQUENCE,
-                DerValue.encode(DerValue.INTEGER, new byte[] {1}),
-                DerValue.encode(DerValue.SEQUENCE, algorithm, DerValue.encode(DerValue.OCTETS, imprint(checkpoint))),
-                DerValue.encode(DerValue.INTEGER, BigInteger.valueOf(nonce).toByteArray()),
-                DerValue.encode(DerValue.BOOLEAN, new byte[] {-1}));
+        byte[] algorithm = BerValue.encode(
+                BerValue.SEQUENCE,
+                BerValue.encode(BerValue.OID, HexFormat.of().parseHex(TimeStampSignerInfo.SHA_256)),
+                BerValue.encode(BerValue.NULL));
+        return BerValue.encode(
+                BerValue.SEQUENCE,
+                BerValue.encode(BerValue.INTEGER, new byte[] {1}),
+                BerValue.encode(BerValue.SEQUENCE, algorithm, BerValue.encode(BerValue.OCTETS, imprint(checkpoint))),
+                BerValue.encode(BerValue.INTEGER, BigInteger.valueOf(nonce).toByteArray()),
+                BerValue.encode(BerValue.BOOLEAN, new byte[] {-1}));
     }
 
     /**
@@ -101,43 +105,47 @@ public final class TimeStamp {
             if (response.length > LENGTH_MAX) {
                 throw new MalformedException("it has " + response.length + " bytes, at most 64 KB are allowed");
             }
-            DerValue all = DerValue.sequence(response);
-            BigInteger status = all.next(DerValue.SEQUENCE).integer();
+            BerValue all = BerValue.sequence(response);
+            BigInteger status = all.next(BerValue.SEQUENCE).integer();
             if (!status.equals(BigInteger.ZERO) && !status.equals(BigInteger.ONE)) {
                 throw new MalformedException("the authority has refused, with status " + status.intValue());
             }
-            DerValue token = all.next(DerValue.SEQUENCE);
+            BerValue token = all.next(BerValue.SEQUENCE);
             all.end();
             if (!token.oid().equals(SIGNED_DATA)) {
                 throw new MalformedException("it is not signed data");
             }
-            return new TimeStamp(token.next(DerValue.FIELD).next(DerValue.SEQUENCE));
+            return new TimeStamp(token.next(BerValue.FIELD).next(BerValue.SEQUENCE));
         } catch (MalformedException e) {
             throw new MalformedException("time stamp: " + e.getMessage());
         }
     }
 
-    private void readCertificates(DerValue list) throws MalformedException {
+    /** Authorities add attribute certificates, and some that the JDK cannot read. The chain decides which are needed. */
+    private void readCertificates(BerValue list) throws MalformedException {
         while (list.hasNext()) {
-            boolean usual = list.at(DerValue.SEQUENCE);
-            byte[] encoded = list.next().encoded();
-            try {
-                if (usual) {
-                    certificates.add((X509Certificate) CertificateFactory.getInstance("X.509")
-                            .generateCertificate(new ByteArrayInputStream(encoded)));
-                }
-            } catch (CertificateException e) {
-                throw new MalformedException("its certificate " + (certificates.size() + 1) + " cannot be read");
+            if (list.at(BerValue.SEQUENCE)) {
+                certificate(list.next().encoded()).ifPresent(certificates::add);
+            } else {
+                list.next();
             }
         }
     }
 
-    private static void refuseCritical(DerValue extensions) throws MalformedException {
+    private static Optional<X509Certificate> certificate(byte[] encoded) {
+        try {
+            return Optional.of((X509Certificate)
+                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(encoded)));
+        } catch (CertificateException unreadable) {
+            return Optional.empty();
+        }
+    }
+
+    private static void refuseCritical(BerValue extensions) throws MalformedException {
         while (extensions.hasNext()) {
-            DerValue extension = extensions.next(DerValue.SEQUENCE);
-            extension.next(DerValue.OID);
-            if (extension.at(DerValue.BOOLEAN)) {
-                throw new MalformedException("it has a critical extension, and this program knows none");
+            BerValue extension = extensions.next(BerValue.SEQUENCE);
+            if (!extension.oid().equals(QC_STATEMENTS) && extension.flag()) {
+                throw new MalformedException("it has a critical extension that this program does not know");
             }
         }
     }

@@ -9,9 +9,11 @@ import java.security.SignatureException;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertStore;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CollectionCertStoreParameters;
 import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.PKIXCertPathChecker;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
@@ -31,18 +33,41 @@ final class TimeStampSignerInfo {
     static final String SHA_256 = "608648016503040201";
     static final String TST_INFO = "2a864886f70d0109100104";
 
-    private static final Map<String, String> DIGESTS =
-            Map.of(SHA_256, "SHA-256", "608648016503040202", "SHA-384", "608648016503040203", "SHA-512");
+    private static final String SHA_1 = "2b0e03021a";
+    /** Some authorities name the algorithm of the signature where that of its hash belongs. */
+    private static final Map<String, String> DIGESTS = Map.of(
+            SHA_256,
+            "SHA-256",
+            "608648016503040202",
+            "SHA-384",
+            "608648016503040203",
+            "SHA-512",
+            "608648016503040208",
+            "SHA3-256",
+            "608648016503040209",
+            "SHA3-384",
+            "60864801650304020a",
+            "SHA3-512",
+            "2a864886f70d01010b",
+            "SHA-256",
+            "2a864886f70d01010c",
+            "SHA-384",
+            "2a864886f70d01010d",
+            "SHA-512");
+
     private static final String CONTENT_TYPE = "2a864886f70d010903";
     private static final String MESSAGE_DIGEST = "2a864886f70d010904";
     private static final String SIGNING_CERTIFICATE = "2a864886f70d010910020c";
     private static final String SIGNING_CERTIFICATE_V2 = "2a864886f70d010910022f";
     private static final String RSA_PSS = "2a864886f70d01010a";
     private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
+    private static final String QC_STATEMENTS = "1.3.6.1.5.5.7.1.3";
     private static final String TIME_STAMPING = "1.3.6.1.5.5.7.3.8";
 
     private final String digest;
-    private final byte[] signed;
+    /** The standard signs the distinguished encoding of the attributes. Some sign them as they send them. */
+    private final List<byte[]> signed;
+
     private final byte[] contentDigest;
     private final String certificateDigest;
     private final byte[] certificateHash;
@@ -50,60 +75,63 @@ final class TimeStampSignerInfo {
     private final byte[] parameters;
     private final byte[] signature;
 
-    TimeStampSignerInfo(DerValue info) throws MalformedException {
-        info.next(DerValue.INTEGER);
+    TimeStampSignerInfo(BerValue info) throws MalformedException {
+        info.next(BerValue.INTEGER);
         // The name of the certificate is not signed. Its hash among the attributes is.
         info.next();
-        digest = digest(info);
-        DerValue list = info.next(DerValue.FIELD);
-        signed = list.encoded();
-        signed[0] = DerValue.SET;
-        Map<String, DerValue> attributes = new HashMap<>();
+        digest = digest(info.next(BerValue.SEQUENCE).oid());
+        BerValue list = info.next(BerValue.FIELD);
+        byte[] asSent = list.encoded();
+        asSent[0] = BerValue.SET;
+        signed = List.of(asSent, list.distinguished(BerValue.SET));
+        Map<String, BerValue> attributes = new HashMap<>();
         while (list.hasNext()) {
-            DerValue attribute = list.next(DerValue.SEQUENCE);
-            if (attributes.put(attribute.oid(), attribute.next(DerValue.SET)) != null) {
+            BerValue attribute = list.next(BerValue.SEQUENCE);
+            if (attributes.put(attribute.oid(), attribute.next(BerValue.SET)) != null) {
                 throw new MalformedException("it has a signed attribute twice");
             }
         }
-        DerValue type = attribute(attributes, CONTENT_TYPE, "content type");
+        BerValue type = attribute(attributes, CONTENT_TYPE, "content type");
         if (!type.oid().equals(TST_INFO)) {
             throw new MalformedException("what is signed is not a time stamp");
         }
         type.end();
-        DerValue hash = attribute(attributes, MESSAGE_DIGEST, "message digest");
-        contentDigest = hash.next(DerValue.OCTETS).content();
+        BerValue hash = attribute(attributes, MESSAGE_DIGEST, "message digest");
+        contentDigest = hash.octets();
         hash.end();
 
         boolean second = attributes.containsKey(SIGNING_CERTIFICATE_V2);
-        DerValue id = attribute(
+        BerValue id = attribute(
                         attributes, second ? SIGNING_CERTIFICATE_V2 : SIGNING_CERTIFICATE, "signing certificate")
-                .next(DerValue.SEQUENCE)
-                .next(DerValue.SEQUENCE)
-                .next(DerValue.SEQUENCE);
-        certificateDigest = !second ? "SHA-1" : id.at(DerValue.SEQUENCE) ? digest(id) : "SHA-256";
-        certificateHash = id.next(DerValue.OCTETS).content();
+                .next(BerValue.SEQUENCE)
+                .next(BerValue.SEQUENCE)
+                .next(BerValue.SEQUENCE);
+        String byDefault = second ? SHA_256 : SHA_1;
+        String idHash = id.at(BerValue.SEQUENCE) ? id.next().oid() : byDefault;
+        certificateDigest = idHash.equals(SHA_1) ? "SHA-1" : digest(idHash);
+        certificateHash = id.octets();
 
-        DerValue named = info.next(DerValue.SEQUENCE);
-        algorithm = algorithm(named.oid(), digest.replace("-", ""));
-        parameters = named.at(DerValue.SEQUENCE) ? named.next().encoded() : new byte[0];
-        signature = info.next(DerValue.OCTETS).content();
-        info.skip(DerValue.FIELD + 1);
+        BerValue named = info.next(BerValue.SEQUENCE);
+        algorithm = algorithm(named.oid(), digest.replace("SHA-", "SHA"));
+        parameters = named.at(BerValue.SEQUENCE) ? named.next().distinguished(BerValue.SEQUENCE) : new byte[0];
+        signature = info.octets();
+        info.skip(BerValue.FIELD + 1);
         info.end();
     }
 
-    private static DerValue attribute(Map<String, DerValue> attributes, String oid, String name)
+    private static BerValue attribute(Map<String, BerValue> attributes, String oid, String name)
             throws MalformedException {
-        DerValue values = attributes.get(oid);
+        BerValue values = attributes.get(oid);
         if (values == null) {
             throw new MalformedException("it lacks the signed attribute '" + name + "'");
         }
         return values;
     }
 
-    private static String digest(DerValue parent) throws MalformedException {
-        String name = DIGESTS.get(parent.next(DerValue.SEQUENCE).oid());
+    private static String digest(String oid) throws MalformedException {
+        String name = DIGESTS.get(oid);
         if (name == null) {
-            throw new MalformedException("it is signed with a hash other than SHA-256, SHA-384 and SHA-512");
+            throw new MalformedException("it is signed with a hash other than SHA-2 or SHA-3 of 256 to 512 bits");
         }
         return name;
     }
@@ -119,7 +147,15 @@ final class TimeStampSignerInfo {
             case "2a8648ce3d040302" -> "SHA256withECDSA";
             case "2a8648ce3d040303" -> "SHA384withECDSA";
             case "2a8648ce3d040304" -> "SHA512withECDSA";
-            default -> throw new MalformedException("its signature is neither RSA nor ECDSA with SHA-2");
+            case "60864801650304030a" -> "SHA3-256withECDSA";
+            case "60864801650304030b" -> "SHA3-384withECDSA";
+            case "60864801650304030c" -> "SHA3-512withECDSA";
+            case "60864801650304030e" -> "SHA3-256withRSA";
+            case "60864801650304030f" -> "SHA3-384withRSA";
+            case "608648016503040310" -> "SHA3-512withRSA";
+            case "2b6570" -> "Ed25519";
+            default ->
+                throw new MalformedException("its signature is not RSA or ECDSA with SHA-2 or SHA-3, or Ed25519");
         };
     }
 
@@ -137,14 +173,13 @@ final class TimeStampSignerInfo {
         List<X509Certificate> known = new ArrayList<>(included);
         known.addAll(roots);
         X509Certificate signer = signerAmong(known);
-        Signature check = Signature.getInstance(algorithm);
-        if (algorithm.equals("RSASSA-PSS")) {
-            check.setParameter(pss());
-        }
-        check.initVerify(signer);
-        check.update(signed);
-        if (!check.verify(signature)) {
+        if (!isSignedBy(signer, signed.get(0)) && !isSignedBy(signer, signed.get(1))) {
             throw new SignatureException("its signature is invalid");
+        }
+        // Either of digitalSignature and nonRepudiation will do (RFC 5280, 4.2.1.12).
+        boolean[] usage = signer.getKeyUsage();
+        if (usage != null && !usage[0] && !usage[1]) {
+            throw new CertificateException("the key of its certificate is not meant for signatures");
         }
         Set<String> critical = signer.getCriticalExtensionOIDs();
         if (critical == null
@@ -156,6 +191,16 @@ final class TimeStampSignerInfo {
         return signer;
     }
 
+    private boolean isSignedBy(X509Certificate signer, byte[] attributes) throws GeneralSecurityException {
+        Signature check = Signature.getInstance(algorithm);
+        if (algorithm.equals("RSASSA-PSS")) {
+            check.setParameter(pss());
+        }
+        check.initVerify(signer.getPublicKey());
+        check.update(attributes);
+        return check.verify(signature);
+    }
+
     private X509Certificate signerAmong(List<X509Certificate> known) throws GeneralSecurityException {
         MessageDigest hash = MessageDigest.getInstance(certificateDigest);
         for (X509Certificate each : known) {
@@ -163,7 +208,7 @@ final class TimeStampSignerInfo {
                 return each;
             }
         }
-        throw new CertificateException("it does not include the certificate that signed it");
+        throw new CertificateException("it does not include the certificate that signed it, in a form that Java reads");
     }
 
     private PSSParameterSpec pss() throws GeneralSecurityException {
@@ -195,6 +240,9 @@ final class TimeStampSignerInfo {
                 roots.stream().map(root -> new TrustAnchor(root, null)).collect(Collectors.toSet()), target);
         rules.setDate(Date.from(time));
         rules.setRevocationEnabled(false);
+        // A qualifier is a notice for people, or the address of one.
+        rules.setPolicyQualifiersRejected(false);
+        rules.addCertPathChecker(new QualifiedStatements());
         rules.addCertStore(CertStore.getInstance("Collection", new CollectionCertStoreParameters(known)));
         try {
             CertPathBuilder.getInstance("PKIX").build(rules);
@@ -203,6 +251,27 @@ final class TimeStampSignerInfo {
                     "no valid chain leads from its certificate '" + signer.getSubjectX500Principal()
                             + "' to a trusted one",
                     e);
+        }
+    }
+
+    /** Accepts the statements of a qualified certificate (RFC 3739), which may be critical and restrict no stamp. */
+    private static final class QualifiedStatements extends PKIXCertPathChecker {
+        @Override
+        public void init(boolean forward) {}
+
+        @Override
+        public boolean isForwardCheckingSupported() {
+            return true;
+        }
+
+        @Override
+        public Set<String> getSupportedExtensions() {
+            return Set.of(QC_STATEMENTS);
+        }
+
+        @Override
+        public void check(Certificate certificate, Collection<String> unresolvedCritical) {
+            unresolvedCritical.remove(QC_STATEMENTS);
         }
     }
 }

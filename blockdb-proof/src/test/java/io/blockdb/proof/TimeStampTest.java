@@ -154,14 +154,14 @@ class TimeStampTest {
     }
 
     private static byte[] content(byte[] reply) throws MalformedException {
-        DerValue response = DerValue.sequence(reply);
+        BerValue response = BerValue.sequence(reply);
         response.next();
-        DerValue token = response.next();
+        BerValue token = response.next();
         token.next();
-        DerValue data = token.next().next();
+        BerValue data = token.next().next();
         data.next();
         data.next();
-        DerValue wrapped = data.next();
+        BerValue wrapped = data.next();
         wrapped.next();
         return wrapped.next().next().content();
     }

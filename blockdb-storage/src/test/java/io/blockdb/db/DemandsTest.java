@@ -25,6 +25,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -175,6 +177,14 @@ class DemandsTest {
         for (byte[] bad : List.of(forged, authority.reply(TimeStamp.request(older, 1), signer), new byte[] {48, 0})) {
             addStamp("refused", receipt(Demands.stampLine(bad)), root);
         }
+        addStamp("valid", stamped, root.resolveSibling("middle.pem"));
+        StampForms forms = new StampForms(authority, TimeStamp.request(Checkpoint.parse(note.toString()), 1));
+        for (Map.Entry<String, byte[]> each : forms.honest().entrySet()) {
+            addStamp(each.getKey(), "valid", receipt(Demands.stampLine(each.getValue())), root);
+        }
+        for (Map.Entry<String, byte[]> each : forms.forged().entrySet()) {
+            addStamp(each.getKey(), "refused", receipt(Demands.stampLine(each.getValue())), root);
+        }
     }
 
     private static String receipt(SignedNote.Line... lines) {
@@ -192,7 +202,11 @@ class DemandsTest {
     }
 
     private static void addStamp(String verdict, String receipt, Path roots) throws IOException {
-        Case added = new Case(directory + "/" + CASES.size() + "stamp", verdict);
+        addStamp(Integer.toString(CASES.size()), verdict, receipt, roots);
+    }
+
+    private static void addStamp(String name, String verdict, String receipt, Path roots) throws IOException {
+        Case added = new Case(directory + "/" + name + " stamp", verdict);
         write(added, "quorum none", receipt);
         Files.copy(roots, Path.of(added.files + ".pem"));
     }
@@ -232,10 +246,14 @@ class DemandsTest {
         }
     }
 
+    /** It checks stamps with OpenSSL, and version 3.0 of that refuses four honest forms. */
     @Test
     @Tag("full")
     void inPython() throws Exception {
-        assertVerdicts(CASES, "../tools", Program.PYTHON.require(), "-B", "-c", PYTHON);
+        String refused = ".*/(attributes sent out of order|unreadable certificate|Ed25519|qualified certificate) stamp";
+        List<Case> cases =
+                CASES.stream().filter(each -> !each.files.matches(refused)).toList();
+        assertVerdicts(cases, "../tools", Program.PYTHON.require(), "-B", "-c", PYTHON);
     }
 
     /** It does not check stamps. */
@@ -260,7 +278,13 @@ class DemandsTest {
         List<String> printed = new String(process.getInputStream().readAllBytes(), UTF_8)
                 .lines()
                 .toList();
-        assertEquals(cases.stream().map(Case::verdict).toList(), printed);
+        assertEquals(cases.size(), printed.size(), printed::toString);
+        assertEquals(
+                List.of(),
+                IntStream.range(0, cases.size())
+                        .filter(i -> !cases.get(i).verdict.equals(printed.get(i)))
+                        .mapToObj(i -> cases.get(i) + ": " + printed.get(i))
+                        .toList());
         assertEquals(0, process.waitFor());
     }
 }

@@ -22,6 +22,7 @@ import io.blockdb.server.security.AuditTrail;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -75,6 +76,8 @@ final class ServerLogging {
     static ServerLogging start(ServerConfig config, @Nullable Path auditFile) throws IOException {
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         context.reset();
+        // The reset has set the level to debug, and other threads may log before the levels are set.
+        context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME).setLevel(Level.WARN);
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
         Path file = config.get(LoggingSettings.FILE).orElse(null);
@@ -159,16 +162,23 @@ final class ServerLogging {
 
     /** Sets the levels of all loggers. */
     void levels(LogLevels levels) {
-        for (Logger logger : context.getLoggerList()) {
-            logger.setLevel(logger.getName().equals(org.slf4j.Logger.ROOT_LOGGER_NAME) ? level(levels.root()) : null);
-        }
+        Map<String, Level> own = new HashMap<>();
         Level quiet = level(levels.root()).isGreaterOrEqual(Level.WARN) ? level(levels.root()) : Level.WARN;
-        TALKATIVE.forEach(name -> context.getLogger(name).setLevel(quiet));
+        TALKATIVE.forEach(name -> own.put(name, quiet));
         Level silent = quiet == Level.OFF ? Level.OFF : Level.ERROR;
-        REPETITIVE.forEach(name -> context.getLogger(name).setLevel(silent));
+        REPETITIVE.forEach(name -> own.put(name, silent));
         if (auditsApart) {
-            context.getLogger(AuditTrail.LOGGER).setLevel(Level.INFO);
+            own.put(AuditTrail.LOGGER, Level.INFO);
         }
+        // A library that logs secrets must not inherit a low level even for a moment, so the root comes last.
+        own.forEach((name, level) -> context.getLogger(name).setLevel(level));
+        Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+        for (Logger logger : context.getLoggerList()) {
+            if (!logger.equals(root) && !own.containsKey(logger.getName())) {
+                logger.setLevel(null);
+            }
+        }
+        root.setLevel(level(levels.root()));
         for (Map.Entry<String, LogLevels.Level> named : levels.named().entrySet()) {
             Level asked = level(named.getValue());
             if (seesSecrets(named.getKey()) && !asked.isGreaterOrEqual(Level.INFO)) {
